@@ -18,6 +18,10 @@
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>erasure</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>store</artifactId>
     </dependency>
     <dependency>

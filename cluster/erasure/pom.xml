@@ -17,7 +17,12 @@
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>block</artifactId>
+      <artifactId>protocol</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>testing</artifactId>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 </project>

@@ -27,6 +27,10 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>files</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>gateway</artifactId>
     </dependency>
     <dependency>

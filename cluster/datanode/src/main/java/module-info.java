@@ -4,6 +4,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.cluster.datanode {
   requires transitive io.lumeo.cluster.store;
+  requires io.lumeo.cluster.erasure;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.datanode;

@@ -4,6 +4,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.cluster.erasure {
   requires io.lumeo.block;
+  requires transitive io.lumeo.cluster.protocol;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.erasure;

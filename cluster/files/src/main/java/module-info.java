@@ -6,6 +6,7 @@ module io.lumeo.cluster.files {
   requires transitive io.lumeo.cluster.protocol;
   requires transitive io.lumeo.cluster.gateway;
   requires transitive io.lumeo.cluster.network;
+  requires io.lumeo.cluster.erasure;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.files;

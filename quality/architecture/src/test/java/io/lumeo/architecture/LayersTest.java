@@ -74,15 +74,17 @@ class LayersTest {
               entry(
                   "cluster.master",
                   Set.of("cluster.metadata", "cluster.protocol", "storage", "block")),
-              entry("cluster.erasure", Set.of("block.linux")),
+              entry("cluster.erasure", Set.of("cluster.protocol", "block.linux")),
               entry("cluster.store", Set.of("thin", "cluster.protocol", "storage", "block")),
               entry(
                   "cluster.datanode",
-                  Set.of("cluster.store", "cluster.protocol", "storage", "block")),
+                  Set.of(
+                      "cluster.erasure", "cluster.store", "cluster.protocol", "storage", "block")),
               entry("cluster.gateway", Set.of("nbd", "cluster.protocol", "storage", "block")),
               entry(
                   "cluster.files",
                   Set.of(
+                      "cluster.erasure",
                       "cluster.gateway",
                       "cluster.network",
                       "cluster.protocol",

@@ -125,6 +125,7 @@ public final class Datanode implements Service {
   private final Decisions decisions;
   private final LongAdder syncedBytes = new LongAdder();
   private final Syncs syncs;
+  private final Fragments fragments;
   private final Tiering tiering;
   private final Reporter reporter;
   private final CompletableFuture<Done> loaded = new CompletableFuture<>();
@@ -150,8 +151,9 @@ public final class Datanode implements Service {
         new Decisions(
             table, mover, new WriteSession.Context(loop, table, mover, scrubber, patience));
     var limit = new RateLimit(loop);
-    syncs =
-        new Syncs(new SyncRound.Context(loop, network, settings, table, mover, limit, syncedBytes));
+    var syncing = new SyncRound.Context(loop, network, settings, table, mover, limit, syncedBytes);
+    syncs = new Syncs(syncing);
+    fragments = new Fragments(syncing);
     tiering = new Tiering(loop, geometry, table, placement, mover, scrubber);
     reporter = new Reporter(loop, network, settings, table, placement);
   }
@@ -281,6 +283,8 @@ public final class Datanode implements Service {
       case Delete delete -> decisions.delete(delete);
       case Provision provision -> decisions.provision(provision);
       case Sync sync -> syncs.sync(sync);
+      case DatanodeRequest.SyncFragment order -> fragments.sync(order);
+      case DatanodeRequest.CheckRows order -> fragments.check(order);
       case ListReplicas list -> reporter.list(list);
       case Inspect inspect -> reporter.inspect(inspect);
       case Scrub scrub -> completedFuture(scrubber.scrub(scrub));

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// Answers the requests that change nothing: those of gateways, and those of datanodes that copy
 /// from here.
 final class Reads {
-  private static final Data NO_BYTES = new Data(MemorySegment.ofArray(new byte[0]));
+  static final Data NO_BYTES = new Data(MemorySegment.ofArray(new byte[0]));
 
   private final EventLoop loop;
   private final Geometry geometry;

@@ -24,22 +24,31 @@ import java.util.stream.Collectors;
 /// word.
 final class SegmentReader {
   private final Surroundings around;
+  private final CodedReader coded;
 
   /// When each datanode last gave no answer. It is asked last for a while.
   private final Map<String, Long> silentNanos = new HashMap<>();
 
   SegmentReader(Surroundings around) {
     this.around = around;
+    this.coded = new CodedReader(around);
   }
 
   /// The proved bytes, from the first replica that has them. Fails with `DAMAGED` if every replica
   /// has wrong ones, and otherwise with `FAILED`; then the segment may have moved.
   CompletableFuture<MemorySegment> read(Chunk chunk) {
-    return read(chunk, inOrder(chunk), new ArrayList<>());
+    var stripe = chunk.segment().stripe();
+    return stripe == null
+        ? read(chunk, inOrder(chunk), new ArrayList<>())
+        : coded.read(chunk, stripe);
   }
 
-  /// Reads every replica.
+  /// Reads every replica or fragment.
   CompletableFuture<List<Flaw>> check(Chunk chunk) {
+    var stripe = chunk.segment().stripe();
+    if (stripe != null) {
+      return coded.check(chunk, stripe);
+    }
     var flaws = new ArrayList<Flaw>();
     var replicas = chunk.segment().slot().current();
     int wanted = chunk.segment().redundancy().replicas();

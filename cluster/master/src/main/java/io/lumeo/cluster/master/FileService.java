@@ -24,18 +24,24 @@ final class FileService {
   private final Term term;
   private final SegmentOffers offers;
   private final FileCollector collector;
+  private final Coder coder;
+  private final Mending mending;
 
-  FileService(Term term) {
+  FileService(Term term, Coder coder, Mending mending) {
     this.term = term;
+    this.coder = coder;
+    this.mending = mending;
     offers = new SegmentOffers(term);
     collector = new FileCollector(term, offers);
     if (!term.state().files().isEmpty()) {
       collector.start();
+      coder.start();
     }
   }
 
   CompletableFuture<? extends Record> handle(FileRequest<?> request) {
     collector.start();
+    coder.start();
     return switch (request) {
       case FileRequest.Change(var id, var change) -> change(id, change);
       case FileRequest.Head(var path) -> read(files -> found(files.head(path)));
@@ -48,6 +54,15 @@ final class FileService {
       case FileRequest.ListRules _ -> read(files -> new FileRequest.Rules(files.rules()));
       case FileRequest.ListProperties page -> read(files -> files.properties(page));
       case FileRequest.GetTotals _ -> read(FileState::totals);
+      case FileRequest.GetHealth(var id) ->
+          read(files ->
+              new FileHealthReport(files, mending)
+                  .of(files.version(id).orElseThrow(() -> FileVersion.notFound(id))));
+      case FileRequest.ListImpaired(var after) ->
+          read(files -> new FileHealthReport(files, mending).impaired(after));
+      case FileRequest.GetCoding _ ->
+          read(_ -> term.state().stripes().status(StatusReport.tally(coder.waits())));
+      case FileRequest.MendFragment(var pid) -> mending.mendFragment(pid);
       case FileRequest.TakeSegment take -> offers.toWrite(take).thenApply(FileRequest.Taken::new);
       case FileRequest.BeginAppending(var id) -> read(files -> beginAppending(files, id));
       case FileRequest.KeepDrafts(var drafts) -> collector.keep(drafts);

@@ -2,6 +2,7 @@ package io.lumeo.cluster.master;
 
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Replica;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -12,7 +13,9 @@ import java.util.stream.Stream;
 /// read, so one that is behind it is not merely late.
 ///
 /// @param verdicts of those that answered
-record Inspection(Extent extent, Map<String, Verdict> verdicts) {
+/// @param computable whether it is a fragment with a replica that is not sound, and enough of its
+///   stripe has just answered to make it again
+record Inspection(Extent extent, Map<String, Verdict> verdicts, boolean computable) {
   /// The state of a replica that ought to be current.
   enum Verdict {
     SOUND,
@@ -23,6 +26,35 @@ record Inspection(Extent extent, Map<String, Verdict> verdicts) {
   }
 
   static CompletableFuture<Inspection> of(Term term, Extent extent, List<String> nodes) {
+    return ask(term, extent, nodes)
+        .thenCompose(found ->
+            found.nodes(Verdict.SOUND).size() == found.verdicts().size()
+                ? CompletableFuture.completedFuture(found)
+                : isComputable(term, extent)
+                    .thenApply(computable -> new Inspection(extent, found.verdicts(), computable)));
+  }
+
+  private static CompletableFuture<Boolean> isComputable(Term term, Extent extent) {
+    var stripe = term.state().stripes().ofFragment(extent.pid()).orElse(null);
+    if (stripe == null || stripe.original() != null) {
+      return CompletableFuture.completedFuture(stripe != null);
+    }
+    var others =
+        stripe.fragments().stream()
+            .filter(other -> other.pid() != extent.pid())
+            .map(other ->
+                ask(
+                    term,
+                    term.state().extent(other.pid()).orElseThrow(),
+                    other.current().stream().filter(it -> !it.down()).map(Replica::node).toList()))
+            .toList();
+    return Futures.all(others)
+        .thenApply(_ ->
+            others.stream().filter(other -> other.resultNow().hasSource()).count()
+                >= stripe.data());
+  }
+
+  private static CompletableFuture<Inspection> ask(Term term, Extent extent, List<String> nodes) {
     var verdicts = new TreeMap<String, Verdict>();
     var request = new DatanodeRequest.Inspect(List.of(extent.pid()));
     return Futures.failures(
@@ -31,7 +63,7 @@ record Inspection(Extent extent, Map<String, Verdict> verdicts) {
                 term.ask(node, request, term.timings().replica())
                     .thenAccept(reports ->
                         verdicts.put(node, judge(extent, reports.replicas().getFirst()))))
-        .thenApply(_ -> new Inspection(extent, verdicts));
+        .thenApply(_ -> new Inspection(extent, verdicts, false));
   }
 
   static Verdict judge(Extent extent, DatanodeRequest.ReplicaReport report) {
@@ -47,6 +79,15 @@ record Inspection(Extent extent, Map<String, Verdict> verdicts) {
 
   List<String> nodes(Verdict verdict) {
     return verdicts.keySet().stream().filter(node -> verdicts.get(node) == verdict).toList();
+  }
+
+  boolean hasSource() {
+    return computable || !sources().isEmpty();
+  }
+
+  /// Whether its datanodes have answered, and nothing is left to make it from.
+  boolean isLost() {
+    return !hasSource() && !verdicts.isEmpty();
   }
 
   /// Those that can be copied from, the sound ones first.

@@ -47,10 +47,11 @@ final class Leader {
     var relocations = new Relocations(term, detector, drains, syncs, mending);
     var repair = new RepairScheduler(term, detector, relocations);
     var rebalancer = new Rebalancer(term, relocations, repair, inventories);
-    files = new FileService(term);
+    var coder = new Coder(term);
+    files = new FileService(term, coder, mending);
     var sources =
         new StatusReport.Sources(
-            gateways, detector, recovery, mending, relocations, repair, rebalancer);
+            gateways, detector, recovery, mending, relocations, repair, rebalancer, coder);
     administration =
         new Administration(
             term,

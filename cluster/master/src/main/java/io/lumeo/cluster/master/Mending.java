@@ -5,6 +5,7 @@ import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.FileRequest;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -65,6 +66,39 @@ final class Mending {
     cases.computeIfAbsent(pid, _ -> new Case()).suspects.add(node);
   }
 
+  /// Answers a [FileRequest.MendFragment]. A fragment is never open, so nothing is drained.
+  CompletableFuture<FileRequest.Mended> mendFragment(long pid) {
+    var extent = term.state().extent(pid).orElse(null);
+    if (extent == null) {
+      return ClusterException.failure(Code.NOT_FOUND, "the cluster has no extent " + pid);
+    }
+    if (term.state().stripes().ofFragment(pid).isEmpty()) {
+      return ClusterException.failure(
+          Code.INVALID,
+          "extent %d is replicated and has no fragments; repair it from a replica".formatted(pid));
+    }
+    var node = extent.current().stream().filter(detector::answers).findFirst().orElse(null);
+    if (node == null) {
+      return ClusterException.failure(
+          Code.BUSY,
+          "fragment %d has no replica that is up, and repair rebuilds it by itself; see: lumeo cluster status"
+              .formatted(pid));
+    }
+    suspect(pid, node);
+    return syncs
+        .reconcile(extent, node, term.state().lastDecision(), extent.generation(), List.of(node))
+        .thenCompose(last ->
+            Inspection.of(term, extent, List.of(node))
+                .thenCompose(after ->
+                    after.nodes(Inspection.Verdict.SOUND).isEmpty()
+                        ? ClusterException.failure(
+                            Code.DAMAGED,
+                            "fragment %d is damaged, and too few others have those blocks; bring datanodes back, or upload its files again"
+                                .formatted(pid))
+                        : CompletableFuture.completedFuture(
+                            new FileRequest.Mended(node, last.copiedBytes()))));
+  }
+
   long mendedReplicas() {
     return mendedReplicas;
   }
@@ -75,7 +109,15 @@ final class Mending {
 
   /// Extents whose datanodes are up, but none has its replica.
   int lostExtents() {
-    return count(found -> found.sources().isEmpty() && !found.verdicts().isEmpty());
+    return count(Inspection::isLost);
+  }
+
+  /// Whether it is one of the [#lostExtents].
+  boolean isLost(long pid) {
+    return Optional.ofNullable(cases.get(pid))
+        .map(it -> it.inspection)
+        .filter(Inspection::isLost)
+        .isPresent();
   }
 
   Stream<String> waits() {
@@ -162,7 +204,7 @@ final class Mending {
   private Optional<Supplier<CompletableFuture<Done>>> step(Inspection found) {
     var lost = found.nodes(Inspection.Verdict.LOST);
     var damaged = found.nodes(Inspection.Verdict.DAMAGED);
-    if (!lost.isEmpty() && !found.sources().isEmpty()) {
+    if (!lost.isEmpty() && found.hasSource()) {
       return Optional.of(() -> strike(found.extent(), lost.getFirst()));
     }
     // Even without another source: the damaged blocks may have been overwritten since.
@@ -217,7 +259,8 @@ final class Mending {
                 "the replica on %s is damaged, and no other that answers has those blocks; bring one back, or restore from a copy"
                     .formatted(node));
           }
-          if (others.isEmpty()) {
+          boolean fragment = term.state().stripes().ofFragment(extent.pid()).isPresent();
+          if (others.isEmpty() && !fragment) {
             return Futures.done();
           }
           mendedReplicas++;
@@ -225,7 +268,8 @@ final class Mending {
               Level.WARNING,
               () ->
                   "checksum error in extent %d on datanode %s: mended from %s"
-                      .formatted(extent.pid(), node, String.join(", ", others)));
+                      .formatted(
+                          extent.pid(), node, fragment ? "its stripe" : String.join(", ", others)));
           return Futures.done();
         });
   }

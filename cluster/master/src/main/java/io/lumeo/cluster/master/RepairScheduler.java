@@ -139,9 +139,9 @@ final class RepairScheduler {
     if (paused.isPresent()) {
       return paused;
     }
-    if (extent.current().stream().noneMatch(detector::answers)) {
-      return Optional.of(
-          "no current replica is up; start datanode " + String.join(" or ", extent.current()));
+    var noSource = lackOfSource(extent);
+    if (noSource.isPresent()) {
+      return noSource;
     }
     var setback = setbacks.get(pid);
     var flapping = relapses.flapping(pid);
@@ -178,6 +178,27 @@ final class RepairScheduler {
     };
   }
 
+  /// Why there is nothing to copy or compute a replica from, if that is so.
+  private Optional<String> lackOfSource(Extent extent) {
+    if (extent.current().stream().anyMatch(detector::answers)) {
+      return Optional.empty();
+    }
+    var stripe = state.stripes().ofFragment(extent.pid()).orElse(null);
+    if (stripe == null) {
+      return Optional.of(
+          "no current replica is up; start datanode " + String.join(" or ", extent.current()));
+    }
+    long answering =
+        stripe.fragments().stream()
+            .filter(other -> other.current().stream().anyMatch(it -> detector.answers(it.node())))
+            .count();
+    return stripe.original() != null || answering >= stripe.data()
+        ? Optional.empty()
+        : Optional.of(
+            "fewer than %d of the %s fragments are up; start the datanodes that are down"
+                .formatted(stripe.data(), stripe.code()));
+  }
+
   /// A datanode that has an old replica needs only what has changed, so it comes first.
   private Target target(Extent extent, Set<String> avoid) {
     var behind =
@@ -206,6 +227,10 @@ final class RepairScheduler {
   private String purpose(Extent extent, String target) {
     if (extent.current().stream().anyMatch(node -> mode(node) == NodeMode.DECOMMISSIONING)) {
       return "decommission";
+    }
+    var stripe = state.stripes().ofFragment(extent.pid());
+    if (stripe.isPresent()) {
+      return stripe.get().original() == null ? "rebuild" : "coding";
     }
     return extent.located().contains(target) ? "catch-up" : "repair";
   }

@@ -103,7 +103,7 @@ final class ReplicaCopy {
   private CompletableFuture<Long> round(
       Extent extent, DatanodeRequest.SyncMode mode, boolean limited) {
     var sources = extent.current().stream().filter(detector::answers).toList();
-    if (sources.isEmpty()) {
+    if (sources.isEmpty() && term.state().stripes().ofFragment(pid).isEmpty()) {
       return obsolete();
     }
     earlierBytes += roundBytes;

@@ -21,7 +21,8 @@ final class StatusReport {
       Mending mending,
       Relocations relocations,
       RepairScheduler repair,
-      Rebalancer rebalancer) {}
+      Rebalancer rebalancer,
+      Coder coder) {}
 
   private final Master.Settings settings;
   private final ClusterState state;
@@ -72,6 +73,11 @@ final class StatusReport {
             "the heartbeats of datanode %s do not reach master %s; check the node and the network between them"
                 .formatted(datanode.status().node(), masters.self()));
       }
+    }
+    for (var wait : tally(leader.coder().waits())) {
+      attention.add(
+          "%s of files cannot be erasure-coded now: %s"
+              .formatted(extents(wait.extents()), wait.reason()));
     }
     var listed = leader.gateways().list();
     listed.stream()
@@ -161,7 +167,7 @@ final class StatusReport {
         List.of());
   }
 
-  private static List<ClusterStatus.Wait> tally(Stream<String> reasons) {
+  static List<ClusterStatus.Wait> tally(Stream<String> reasons) {
     var counts = new LinkedHashMap<String, Integer>();
     reasons.forEach(reason -> counts.merge(reason, 1, Integer::sum));
     return counts.entrySet().stream()

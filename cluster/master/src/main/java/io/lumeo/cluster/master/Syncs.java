@@ -2,6 +2,7 @@ package io.lumeo.cluster.master;
 
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -86,7 +87,7 @@ final class Syncs {
       Watcher watcher,
       CompletableFuture<DatanodeRequest.SyncProgress> result) {
     term.when(
-        term.ask(node, request.get(), term.timings().replica().plusSeconds(2)),
+        term.ask(node, withStripe(request.get()), term.timings().replica().plusSeconds(2)),
         progress -> {
           if (!watcher.goesOn(progress) || progress.done()) {
             result.complete(progress);
@@ -95,5 +96,17 @@ final class Syncs {
           }
         },
         result::completeExceptionally);
+  }
+
+  /// A fragment is computed where no replica can give its blocks.
+  private DatanodeRequest<DatanodeRequest.SyncProgress> withStripe(DatanodeRequest.Sync sync) {
+    var stripe = term.state().stripes().ofFragment(sync.pid());
+    if (stripe.isEmpty()
+        || (sync.mode() != DatanodeRequest.SyncMode.RECONCILE && !sync.sources().isEmpty())) {
+      return sync;
+    }
+    var sources = new ArrayList<>(sync.sources());
+    sources.add(DatanodeRequest.SyncFragment.COMPUTED);
+    return new DatanodeRequest.SyncFragment(sync.from(sources), stripe.get());
   }
 }

@@ -44,6 +44,7 @@ final class Balance {
         Comparator.<NodeRow, Boolean>comparing(node -> !node.up)
             .thenComparing(node -> !isOnlyLocal(node, extent, located))
             .thenComparingInt(node -> Placement.crowding(node, located))
+            .thenComparingInt(node -> Placement.crowding(node, tables.siblings(extent)))
             .thenComparing(node -> !Placement.holdsParent(node, extent))
             .thenComparingDouble(node -> node.space.fullness(0))
             .thenComparing(NodeRow::id));
@@ -116,6 +117,7 @@ final class Balance {
             .anyMatch(extent -> {
               var others = tables.located(extent);
               others.remove(from);
+              others.addAll(tables.siblings(extent));
               return Placement.crowding(to, others) < Placement.crowding(from, others);
             })
         && movedBytes(family, from, to).isPresent();
@@ -141,7 +143,9 @@ final class Balance {
   private boolean mayMove(ExtentRow extent, NodeRow from, NodeRow to) {
     var others = tables.located(extent);
     others.remove(from);
+    others.addAll(tables.siblings(extent));
     return extent.referrers > 0
+        && tables.keepsApart(to, extent)
         && extent.placeOf(to) < 0
         && extent.places.length == extent.lineage.replicas
         && tables.ledger.upReplicas(extent) == extent.places.length

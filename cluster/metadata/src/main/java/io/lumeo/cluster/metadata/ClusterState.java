@@ -279,6 +279,10 @@ public final class ClusterState {
         .toList();
   }
 
+  public StripeQueries stripes() {
+    return new StripeQueries(tables);
+  }
+
   // Datanodes and space
 
   public Optional<Node> node(String id) {

@@ -160,6 +160,20 @@ public sealed interface Command {
   /// @param keepPlace whether it is only struck from the current ones, to be synced again
   record DropReplica(long pid, long version, String node, boolean keepPlace) implements Command {}
 
+  // Erasure coding
+
+  /// Places the fragments that are to replace a snapshot of one extent, each on its own machine.
+  ///
+  /// @param blocks how many of the extent, from its start, are to be kept
+  record BeginCoding(String volume, int blocks, int data, int parity) implements Command {}
+
+  /// Gives the snapshot's uuid to the fragments, and frees its replicas. Refused unless all
+  /// fragments are up, and still of `version`.
+  record FinishCoding(String volume, long version) implements Command {}
+
+  /// Frees the fragments that were to replace a snapshot.
+  record AbandonCoding(String volume) implements Command {}
+
   /// Several commands in one entry, each applied and answered by itself.
   record Batch(List<Command> commands) implements Command {}
 }

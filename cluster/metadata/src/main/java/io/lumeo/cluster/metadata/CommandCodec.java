@@ -121,6 +121,10 @@ public final class CommandCodec {
           out.number(19).number(c.pid()).number(c.version()).text(c.node());
       case Command.DropReplica c ->
           out.number(20).number(c.pid()).number(c.version()).text(c.node()).flag(c.keepPlace());
+      case Command.BeginCoding c ->
+          out.number(66).text(c.volume()).number(c.blocks()).number(c.data()).number(c.parity());
+      case Command.FinishCoding c -> out.number(67).text(c.volume()).number(c.version());
+      case Command.AbandonCoding c -> out.number(68).text(c.volume());
       case Command.Batch c -> out.number(21).list(c.commands(), each -> write(out, each));
       case Command.AbandonOpen c -> out.number(22).number(c.pid()).number(c.version());
     }
@@ -161,6 +165,9 @@ public final class CommandCodec {
       case 18 -> new Command.AddReplica(in.number(), in.text());
       case 19 -> new Command.ReplicaSynced(in.number(), in.number(), in.text());
       case 20 -> new Command.DropReplica(in.number(), in.number(), in.text(), in.flag());
+      case 66 -> new Command.BeginCoding(in.text(), in.integer(), in.integer(), in.integer());
+      case 67 -> new Command.FinishCoding(in.text(), in.number());
+      case 68 -> new Command.AbandonCoding(in.text());
       case 21 -> new Command.Batch(in.list(() -> read(in)));
       case 22 -> new Command.AbandonOpen(in.number(), in.number());
       case 40 -> new Command.ChangeFiles(in.number(), in.json(FileChange.class), in.instant());

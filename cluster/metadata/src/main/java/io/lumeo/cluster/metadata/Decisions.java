@@ -19,6 +19,8 @@ final class Decisions {
       return decide(command);
     } catch (ClusterException refusal) {
       return new Outcome.Refused(refusal.code(), String.valueOf(refusal.getMessage()));
+    } finally {
+      tables.ledger.stripes.settle();
     }
   }
 
@@ -45,6 +47,9 @@ final class Decisions {
       case Command.CloseExtents c -> applied(new Generations(tables).close(c));
       case Command.BeginRecovery c -> applied(new Generations(tables).beginRecovery(c));
       case Command.CommitRecovery c -> applied(new Generations(tables).commitRecovery(c));
+      case Command.BeginCoding c -> done(() -> new Stripes(tables).begin(c));
+      case Command.FinishCoding c -> done(() -> new Stripes(tables).finish(c));
+      case Command.AbandonCoding c -> done(() -> new Stripes(tables).abandon(c));
       case Command.AddReplica c -> applied(List.of(new Repairs(tables).add(c)));
       case Command.ReplicaSynced c -> applied(List.of(new Repairs(tables).synced(c)));
       case Command.DropReplica c -> applied(List.of(new Repairs(tables).drop(c)));

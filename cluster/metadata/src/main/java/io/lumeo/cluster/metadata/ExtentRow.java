@@ -52,6 +52,11 @@ final class ExtentRow {
     return provisioning == Provisioning.THIN;
   }
 
+  /// The stripe of which it is a fragment; null for garbage too.
+  @Nullable StripeRow stripe() {
+    return referrers > 0 ? lineage.stripe : null;
+  }
+
   /// Whether it is closed and no generation is being prepared.
   boolean isQuiet() {
     return phase == Extent.Phase.CLOSED && pending == 0;
@@ -109,9 +114,10 @@ final class ExtentRow {
     return sum;
   }
 
-  /// Until a child has been reported, those of its parent.
+  /// Until a child has been reported, those of its parent. A fragment may be yet to come.
   int mappedBlocks() {
-    int most = 0;
+    var stripe = stripe();
+    int most = stripe == null ? 0 : stripe.rows();
     for (long place : places) {
       most = Math.max(most, Place.mappedBlocks(place));
     }

@@ -17,6 +17,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -83,6 +84,23 @@ public final class FileState {
       start += row.spans.get(first++).lengthBytes;
     }
     return located(start, row.spans, first);
+  }
+
+  /// A page of the versions and delete markers, ascending by id.
+  public List<FileVersion> versions(long afterId, int limit) {
+    return files.versions.tailMap(afterId, false).keySet().stream()
+        .limit(limit)
+        .flatMap(id -> version(id).stream())
+        .toList();
+  }
+
+  /// How many bytes of a version that exists are in which segment.
+  public SortedMap<Long, Long> bytesBySegment(long version) {
+    var bytes = new TreeMap<Long, Long>();
+    for (var span : requireNonNull(files.versions.get(version)).spans) {
+      bytes.merge(span.segment.id, (long) span.lengthBytes, Long::sum);
+    }
+    return bytes;
   }
 
   /// How many versions and delete markers there are.
@@ -215,7 +233,9 @@ public final class FileState {
 
   private Segment view(SegmentRow row) {
     var slot = new Views(tables).slot(volume(row), 0);
-    return new Segment(row.id, row.endBytes, row.redundancy, slot);
+    var stripe = volume(row).lineage.stripe;
+    var coded = stripe == null ? null : new StripeQueries(tables).view(stripe);
+    return new Segment(row.id, row.endBytes, row.redundancy, slot, coded);
   }
 
   private Unsealed describe(SegmentRow row) {

@@ -28,6 +28,7 @@ final class Invariants {
     tables.volumes.values().forEach(this::checkTable);
     lineages.forEach(this::checkSizes);
     tables.nodes.values().forEach(this::checkSpace);
+    tables.ledger.stripes.all().forEach(this::checkStripe);
     checkDerived();
     violations.addAll(FileInvariants.violations(tables));
     return List.copyOf(violations);
@@ -37,7 +38,9 @@ final class Invariants {
     var located = tables.located(extent);
     check(Set.copyOf(located).size() == located.size(), extent, "is twice on one datanode");
     check(
-        (extent.generation > 0) == (extent.currentReplicas() > 0),
+        (extent.generation > 0) == (extent.currentReplicas() > 0)
+            || extent.referrers == 0
+            || extent.stripe() != null,
         extent,
         "must have a current replica exactly if it has been opened");
     check(
@@ -79,6 +82,17 @@ final class Invariants {
       check(row.cow.get(slot) || !readOnly, extent, "is read-only, but not copied on write");
       check(!row.cow.get(slot) || extent.isQuiet(), extent, "is shared and active");
     }
+  }
+
+  private void checkStripe(StripeRow stripe) {
+    var fragments = stripe.fragments();
+    var nodes = fragments.stream().flatMap(it -> tables.located(it).stream()).toList();
+    check(Set.copyOf(nodes).size() == nodes.size(), stripe.volume(), "has fragments together");
+    check(
+        stripe.original() != null
+            || fragments.stream().filter(it -> it.currentReplicas() > 0).count() >= stripe.data,
+        stripe.volume(),
+        "has given up fragments that it needs");
   }
 
   /// After a scan: unique sizes and distinct shared extents add up to the cost of all extents.

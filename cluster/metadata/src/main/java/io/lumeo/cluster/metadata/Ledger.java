@@ -21,6 +21,8 @@ final class Ledger {
   /// Debts, and extents never opened that lack a place: the scan does it if there is room.
   final PidSet waiting = new PidSet();
 
+  final StripeLedger stripes = new StripeLedger(this);
+
   int degraded;
   int unavailable;
 
@@ -105,6 +107,10 @@ final class Ledger {
 
   /// The part of [#count] that depends on which datanodes are up and in service.
   void countHealth(ExtentRow extent, int sign) {
+    if (extent.lineage.stripe != null) {
+      stripes.changed(extent.lineage.stripe);
+      return;
+    }
     if (extent.referrers == 0) {
       return;
     }
@@ -136,6 +142,7 @@ final class Ledger {
             toRepair,
             unsettled,
             waiting,
+            stripes,
             degraded,
             unavailable,
             settledBytes,

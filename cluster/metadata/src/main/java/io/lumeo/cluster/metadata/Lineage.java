@@ -13,9 +13,18 @@ final class Lineage {
   final @Nullable String preferLocal;
   final TreeMap<String, VolumeRow> members = new TreeMap<>();
 
+  /// Not null if its extents are fragments.
+  @Nullable StripeRow stripe;
+
   Lineage(long id, int replicas, @Nullable String preferLocal) {
     this.id = id;
     this.replicas = replicas;
     this.preferLocal = preferLocal;
+  }
+
+  static Lineage ofStripe(long id, int data, int blocks) {
+    var lineage = new Lineage(id, 1, null);
+    lineage.stripe = new StripeRow(lineage, data, blocks);
+    return lineage;
   }
 }

@@ -48,6 +48,10 @@ final class NodeRow {
     return id().equals(lineage.preferLocal) || status().host().equals(lineage.preferLocal);
   }
 
+  boolean sharesMachineWith(NodeRow other) {
+    return status().host().equals(other.status().host());
+  }
+
   Node view() {
     return new Node(status(), up, mode, throttled, !unreported.isEmpty());
   }

@@ -78,6 +78,12 @@ final class Placement {
       return new Target.None(
           "no further datanode is up and in service; bring one back, or add a datanode");
     }
+    others.removeIf(node -> !tables.keepsApart(node, extent));
+    if (others.isEmpty()) {
+      return new Target.None(
+          "every machine in service has a fragment of the stripe already; bring one back, or add a machine");
+    }
+    located.addAll(tables.siblings(extent));
     located.removeIf(node -> !node.keepsReplicas());
     others.removeIf(node -> !hasRoomForCopy(node, extent));
     var best = best(others, extent, located, new Need(0, false, true));

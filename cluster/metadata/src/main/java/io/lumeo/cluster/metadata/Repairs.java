@@ -32,6 +32,10 @@ final class Repairs {
           Code.STALE, "extent " + extent.pid + " is current on " + node.id() + " already");
     }
     if (extent.placeOf(node) < 0) {
+      if (!tables.keepsApart(node, extent)) {
+        throw new ClusterException(
+            Code.STALE, "the machine of " + node.id() + " has another fragment; choose another");
+      }
       if (!new Placement(tables).hasRoomForCopy(node, extent)) {
         throw new ClusterException(
             Code.NO_SPACE,
@@ -78,7 +82,7 @@ final class Repairs {
     if (!extent.isCurrentOn(node)) {
       return;
     }
-    if (extent.currentReplicas() == 1) {
+    if (extent.currentReplicas() == 1 && !new Stripes(tables).isComputable(extent)) {
       throw new ClusterException(
           Code.REFUSED,
           "%s holds the only current replica of extent %d; decommission it first, or delete the volume"

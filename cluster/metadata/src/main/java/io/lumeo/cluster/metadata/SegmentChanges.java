@@ -33,6 +33,9 @@ final class SegmentChanges {
           "files cannot have %d replicas; give 1 to %d"
               .formatted(redundancy.replicas(), MAX_REPLICAS));
     }
+    if (redundancy.coding() != null) {
+      Stripes.requireValid(redundancy.coding().data(), redundancy.coding().parity());
+    }
   }
 
   void create(Redundancy redundancy) throws ClusterException {

@@ -132,11 +132,16 @@ final class StateImage {
       out.constant(peer.role()).text(peer.id()).number(revocations);
     }
 
-    /// Its id, and the first time the rest.
+    /// Its id, and the first time the rest. That of a stripe is marked by 0 replicas.
     private void lineage(Lineage lineage) {
       out.number(lineage.id);
       if (lineages.add(lineage)) {
-        out.number(lineage.replicas).optionalText(lineage.preferLocal);
+        var stripe = lineage.stripe;
+        if (stripe == null) {
+          out.number(lineage.replicas).optionalText(lineage.preferLocal);
+        } else {
+          out.number(0).number(stripe.data).number(stripe.blocks);
+        }
       }
     }
 
@@ -181,6 +186,7 @@ final class StateImage {
       if (format != FIRST_FORMAT) {
         FileImage.read(tables.files, stream);
       }
+      tables.ledger.stripes.settle();
       return tables;
     }
 
@@ -297,7 +303,13 @@ final class StateImage {
 
     private Lineage lineage() {
       return lineages.computeIfAbsent(
-          in.number(), id -> new Lineage(id, in.integer(), in.optionalText()));
+          in.number(),
+          id -> {
+            int replicas = in.integer();
+            return replicas == 0
+                ? Lineage.ofStripe(id, in.integer(), in.integer())
+                : new Lineage(id, replicas, in.optionalText());
+          });
     }
 
     private long[] numbers() {

@@ -184,6 +184,22 @@ final class Tables {
     return found;
   }
 
+  /// The datanodes of the other fragments of its stripe; none if it is no fragment.
+  List<NodeRow> siblings(ExtentRow extent) {
+    var stripe = extent.stripe();
+    return stripe == null
+        ? List.of()
+        : stripe.fragments().stream()
+            .filter(other -> other != extent)
+            .flatMap(other -> located(other).stream())
+            .toList();
+  }
+
+  /// Whether a datanode's machine has no other fragment of an extent's stripe.
+  boolean keepsApart(NodeRow node, ExtentRow extent) {
+    return siblings(extent).stream().noneMatch(node::sharesMachineWith);
+  }
+
   /// Makes an extent that has no referrer and no place yet.
   ExtentRow allocate(Lineage lineage, @Nullable ExtentRow parent, Provisioning provisioning) {
     var extent = new ExtentRow(++lastPid, parent == null ? 0 : parent.pid, lineage, provisioning);

@@ -27,6 +27,8 @@ final class Roles {
       case DatanodeRequest.Mutation _, DatanodeRequest.Flush _ -> gateway;
       case DatanodeRequest.Prepare _,
           DatanodeRequest.Sync _,
+          DatanodeRequest.SyncFragment _,
+          DatanodeRequest.CheckRows _,
           DatanodeRequest.Delete _,
           DatanodeRequest.Provision _,
           GatewayRequest<?> _ ->

@@ -2,6 +2,7 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.api.ClusterCalls;
+import io.lumeo.cluster.api.ErasureRoutes;
 import io.lumeo.cluster.api.NodeRoutes;
 import io.lumeo.cluster.api.Route;
 import io.lumeo.cluster.master.Master;
@@ -85,6 +86,7 @@ final class MasterWiring implements NodeReport {
   private static List<Route> routes(ClusterCalls calls) {
     var routes = new ArrayList<Route>();
     routes.addAll(new NodeRoutes(calls).routes());
+    routes.addAll(new ErasureRoutes(calls).routes());
     return routes;
   }
 

@@ -170,7 +170,13 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
       boolean pinned,
       List<String> sources,
       long bytesPerSecond)
-      implements DatanodeRequest<SyncProgress> {}
+      implements DatanodeRequest<SyncProgress> {
+    /// The same from other sources.
+    public Sync from(List<String> others) {
+      return new Sync(
+          pid, decision, round, mode, generation, origin, thin, pinned, others, bytesPerSecond);
+    }
+  }
 
   /// What a [Sync] is for.
   enum SyncMode {
@@ -188,6 +194,21 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   ///
   /// @param copiedBytes in this round
   record SyncProgress(boolean done, long copiedBytes, long remainingBytes) {}
+
+  /// A [Sync] of a fragment, which may have [#COMPUTED] among its sources.
+  record SyncFragment(Sync sync, Stripe stripe) implements DatanodeRequest<SyncProgress> {
+    /// In place of an address: the blocks are computed from the rest of the stripe.
+    public static final String COMPUTED = "the stripe";
+  }
+
+  /// Reads rows of all fragments and of the original, from `first` on and for about a heartbeat,
+  /// and compares them. Fails if one cannot be read.
+  record CheckRows(Stripe stripe, int first) implements DatanodeRequest<Checked> {}
+
+  /// The reply to [CheckRows].
+  ///
+  /// @param next the first row that it has not looked at
+  record Checked(boolean consistent, int next) {}
 
   /// Deletes replicas, except those that have obeyed a later decision.
   record Delete(long decision, List<Long> pids) implements DatanodeRequest<Done> {}

@@ -61,6 +61,29 @@ public sealed interface FileRequest<R extends Record> extends Request<R> {
 
   record GetTotals() implements FileRequest<FileTotals> {}
 
+  // Health and erasure coding
+
+  record GetHealth(long version) implements FileRequest<FileHealth> {}
+
+  /// Those of some thousand versions after this one that are not healthy.
+  record ListImpaired(long afterId) implements FileRequest<Impaired> {}
+
+  /// The reply to a [ListImpaired].
+  ///
+  /// @param next the id after which the next page begins; 0 after the last
+  record Impaired(List<FileHealth> files, long next) {}
+
+  record GetCoding() implements FileRequest<CodingStatus> {}
+
+  /// Proves every block of a fragment now, and computes those again that are damaged. Fails with
+  /// `BUSY` if it has no replica that answers: repair rebuilds it then.
+  record MendFragment(long pid) implements FileRequest<Mended> {}
+
+  /// The reply to a [MendFragment].
+  ///
+  /// @param computedBytes 0 if it was sound
+  record Mended(String node, long computedBytes) {}
+
   // Writing
 
   /// A segment with room that nobody writes; made if there is none. The caller attaches its volume.

@@ -1,0 +1,79 @@
+package io.lumeo.cluster.erasure;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Stripe;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/// What was found in one row of a [Stripe].
+///
+/// @param unread the replicas of fragments that could not be read
+/// @param consistent false if what was read has good checksums, but does not fit together
+public record RowCheck(List<Unread> unread, boolean consistent) {
+  /// A replica of a fragment that has failed.
+  public record Unread(int fragment, String node, ClusterException failure) {}
+
+  private record Block(int fragment, MemorySegment bytes) {}
+
+  static CompletableFuture<RowCheck> of(StripeReader reader, Stripe stripe, int row) {
+    var blocks = new ArrayList<Block>();
+    var unread = new ArrayList<Unread>();
+    var reads = new ArrayList<CompletableFuture<?>>();
+    for (var fragment : stripe.fragments()) {
+      for (var replica : fragment.current()) {
+        reads.add(
+            reader
+                .fetchBlock(fragment, replica, row)
+                .handle((bytes, thrown) ->
+                    thrown == null
+                        ? blocks.add(new Block(fragment.index(), bytes))
+                        : unread.add(
+                            new Unread(
+                                fragment.index(), replica.node(), ClusterException.of(thrown)))));
+      }
+    }
+    var original = stripe.original();
+    return StripeReader.all(reads)
+        .thenCompose(_ ->
+            original == null
+                ? completedFuture(first(stripe.data(), blocks))
+                : reader.originalRow(stripe, original, row))
+        .thenCompose(known ->
+            reader
+                .loop()
+                .blocking(() -> known.size() < stripe.data() || fit(stripe, known, blocks)))
+        .thenApply(consistent -> new RowCheck(List.copyOf(unread), consistent));
+  }
+
+  private static SortedMap<Integer, MemorySegment> first(int fragments, List<Block> blocks) {
+    var known = new TreeMap<Integer, MemorySegment>();
+    for (var block : blocks) {
+      if (known.size() < fragments) {
+        known.put(block.fragment(), block.bytes());
+      }
+    }
+    return known;
+  }
+
+  /// By our own engine, so that where ISA-L has made the fragments a second opinion proves them.
+  private static boolean fit(
+      Stripe stripe, SortedMap<Integer, MemorySegment> known, List<Block> blocks) {
+    var expected = new TreeMap<Integer, MemorySegment>();
+    for (var block : blocks) {
+      if (!known.containsKey(block.fragment())) {
+        expected.put(
+            block.fragment(), MemorySegment.ofArray(new byte[(int) block.bytes().byteSize()]));
+      }
+    }
+    new ReedSolomon(stripe.data(), stripe.parity(), Engine.java()).compute(known, expected);
+    expected.putAll(known);
+    return blocks.stream()
+        .allMatch(block -> block.bytes().mismatch(expected.get(block.fragment())) < 0);
+  }
+}

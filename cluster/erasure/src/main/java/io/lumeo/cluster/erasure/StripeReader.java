@@ -1,0 +1,180 @@
+package io.lumeo.cluster.erasure;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Network;
+import io.lumeo.cluster.protocol.Replica;
+import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.cluster.protocol.Stripe;
+import io.lumeo.cluster.protocol.Timings;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/// Reads a [Stripe] from the datanodes: its content, or what a fragment ought to hold.
+///
+/// Results fail with `DAMAGED` if too many checksums do, and otherwise with `UNREACHABLE` if too
+/// few fragments answer; a newer [Stripe] from the masters may then help. For use on the loop.
+public final class StripeReader {
+  private final EventLoop loop;
+  private final Network network;
+  private final int blockBytes;
+  private final Timings timings;
+
+  /// When each datanode was last overtaken or gave no answer. It is asked last for a while.
+  private final Map<String, Long> slowNanos = new HashMap<>();
+
+  public StripeReader(EventLoop loop, Network network, Geometry geometry, Timings timings) {
+    this.loop = loop;
+    this.network = network;
+    this.blockBytes = geometry.blockBytes();
+    this.timings = timings;
+  }
+
+  /// Bytes of the extent that the stripe stands for. They come from the data fragments, and are
+  /// decoded from any k only where one of those is missing, damaged or slow.
+  public CompletableFuture<MemorySegment> read(Stripe stripe, long offset, int lengthBytes) {
+    var whole = MemorySegment.ofArray(new byte[lengthBytes]);
+    var parts = new ArrayList<CompletableFuture<?>>();
+    for (int done = 0; done < lengthBytes; ) {
+      long block = (offset + done) / blockBytes;
+      int within = (int) ((offset + done) % blockBytes);
+      var target = whole.asSlice(done, Math.min(lengthBytes - done, blockBytes - within));
+      var range =
+          new Gathering.Range(
+              (int) (block % stripe.data()),
+              block / stripe.data() * blockBytes + within,
+              (int) target.byteSize());
+      parts.add(new Gathering(this, stripe, range).readOrDecode().thenAccept(target::copyFrom));
+      done += range.lengthBytes();
+    }
+    return all(parts).thenApply(_ -> whole);
+  }
+
+  /// A block of a fragment, without a look at that fragment: made of the original while there is
+  /// one, and of k other fragments later.
+  public CompletableFuture<MemorySegment> compute(Stripe stripe, int fragment, int row) {
+    var original = stripe.original();
+    if (original == null) {
+      var range = new Gathering.Range(fragment, (long) row * blockBytes, blockBytes);
+      return new Gathering(this, stripe, range).decode();
+    }
+    if (fragment < stripe.data()) {
+      return originalBlock(stripe, original, row * stripe.data() + fragment);
+    }
+    return originalRow(stripe, original, row).thenCompose(data -> derive(stripe, data, fragment));
+  }
+
+  /// Reads a row of every replica of every fragment, and proves that they fit one another and, if
+  /// there is one, the original. Fails only if the original cannot be read.
+  public CompletableFuture<RowCheck> check(Stripe stripe, int row) {
+    return RowCheck.of(this, stripe, row);
+  }
+
+  EventLoop loop() {
+    return loop;
+  }
+
+  Timings timings() {
+    return timings;
+  }
+
+  void avoid(Replica replica) {
+    slowNanos.put(replica.node(), loop.nanos());
+  }
+
+  /// Lower for a replica that is more likely to answer at once.
+  int rank(Replica replica) {
+    var since = slowNanos.get(replica.node());
+    boolean slow = since != null && loop.nanos() - since < timings.down().toNanos();
+    return (replica.down() ? 2 : 0) + (slow ? 1 : 0);
+  }
+
+  /// The data blocks of a row, by fragment.
+  CompletableFuture<SortedMap<Integer, MemorySegment>> originalRow(
+      Stripe stripe, Slot original, int row) {
+    var data = new TreeMap<Integer, MemorySegment>();
+    var reads =
+        IntStream.range(0, stripe.data())
+            .mapToObj(fragment ->
+                originalBlock(stripe, original, row * stripe.data() + fragment)
+                    .thenAccept(bytes -> data.put(fragment, bytes)))
+            .toList();
+    return all(reads).thenApply(_ -> data);
+  }
+
+  CompletableFuture<MemorySegment> fetchBlock(Slot extent, Replica replica, int block) {
+    return fetch(extent, replica, (long) block * blockBytes, blockBytes);
+  }
+
+  CompletableFuture<MemorySegment> fetch(
+      Slot extent, Replica replica, long offset, int lengthBytes) {
+    var request =
+        new DatanodeRequest.Read(
+            extent.pid(), extent.generation(), DatanodeRequest.CLOSED, offset, lengthBytes);
+    return network
+        .call(replica.address(), request, timings.down())
+        .thenCompose(data ->
+            data.bytes().byteSize() == lengthBytes
+                ? completedFuture(data.bytes())
+                : ClusterException.failure(
+                    Code.INVALID,
+                    "datanode %s has sent %d bytes for %d"
+                        .formatted(replica.node(), data.bytes().byteSize(), lengthBytes)));
+  }
+
+  /// Computes beside the loop; `known` must not change any more.
+  CompletableFuture<MemorySegment> derive(
+      Stripe stripe, SortedMap<Integer, MemorySegment> known, int fragment) {
+    return loop.blocking(() -> {
+      var bytes = MemorySegment.ofArray(new byte[(int) known.firstEntry().getValue().byteSize()]);
+      var wanted = new TreeMap<Integer, MemorySegment>();
+      wanted.put(fragment, bytes);
+      new ReedSolomon(stripe.data(), stripe.parity(), Engine.fastest()).compute(known, wanted);
+      return bytes;
+    });
+  }
+
+  static CompletableFuture<Void> all(Collection<? extends CompletableFuture<?>> futures) {
+    return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
+  }
+
+  private CompletableFuture<MemorySegment> originalBlock(Stripe stripe, Slot original, int block) {
+    if (block >= stripe.blocks()) {
+      return completedFuture(MemorySegment.ofArray(new byte[blockBytes]));
+    }
+    var replicas = new ArrayList<>(original.current());
+    Collections.rotate(replicas, block);
+    replicas.sort(Comparator.comparingInt(this::rank));
+    return fromAny(original, replicas.iterator(), block, true);
+  }
+
+  private CompletableFuture<MemorySegment> fromAny(
+      Slot extent, Iterator<Replica> replicas, int block, boolean allDamaged) {
+    if (!replicas.hasNext()) {
+      return ClusterException.failure(
+          allDamaged ? Code.DAMAGED : Code.UNREACHABLE,
+          "no replica can read block %d of extent %d; see: lumeo cluster status"
+              .formatted(block, extent.pid()));
+    }
+    return fetchBlock(extent, replicas.next(), block)
+        .exceptionallyCompose(thrown -> {
+          boolean damaged = ClusterException.of(thrown).code() == Code.DAMAGED;
+          return fromAny(extent, replicas, block, allDamaged && damaged);
+        });
+  }
+}

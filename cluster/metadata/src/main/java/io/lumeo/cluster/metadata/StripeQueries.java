@@ -1,0 +1,105 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.CodingStatus;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Stripe;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/// What a [ClusterState] says of erasure coding, under the same conditions; not to be kept.
+public final class StripeQueries {
+  /// A stripe that is being made.
+  ///
+  /// @param volume the uuid of its original; if that has been deleted, the stripe names none
+  /// @param version what [Command.FinishCoding] must name
+  public record Unfinished(String volume, Stripe stripe, long version) {}
+
+  /// The segments that their rules want coded by now.
+  ///
+  /// @param commands by the ids of the segments
+  /// @param next the segment after which the next page begins; 0 after the last
+  public record Due(SortedMap<Long, Command.BeginCoding> commands, long next) {}
+
+  private final Tables tables;
+
+  StripeQueries(Tables tables) {
+    this.tables = tables;
+  }
+
+  /// The stripe, finished or not, of which an extent is a fragment.
+  public Optional<Stripe> ofFragment(long pid) {
+    return Optional.ofNullable(tables.extents.get(pid)).map(ExtentRow::stripe).map(this::view);
+  }
+
+  public List<Unfinished> unfinished() {
+    return tables.ledger.stripes.unfinished().stream()
+        .map(row ->
+            new Unfinished(Objects.requireNonNull(row.original()), view(row), Stripes.version(row)))
+        .toList();
+  }
+
+  /// Looks at a page of the segments.
+  public Due due(long afterSegment, int limit, Instant now) {
+    var page = tables.files.segments.tailMap(afterSegment, false).values().iterator();
+    var commands = new TreeMap<Long, Command.BeginCoding>();
+    long last = 0;
+    for (int seen = 0; seen < limit && page.hasNext(); seen++) {
+      var segment = page.next();
+      last = segment.id;
+      var coding = segment.redundancy.coding();
+      if (coding != null && isDue(segment, coding, now)) {
+        int blocks = Math.ceilDiv(segment.endBytes, tables.geometry.blockBytes());
+        commands.put(
+            last,
+            new Command.BeginCoding(segment.volume(), blocks, coding.data(), coding.parity()));
+      }
+    }
+    return new Due(commands, page.hasNext() ? last : 0);
+  }
+
+  /// The figures of all stripes, each of which it visits.
+  public CodingStatus status(List<ClusterStatus.Wait> waiting) {
+    return new CodingStatus(
+        CodingFigures.of(tables),
+        new Stripes(tables).machines(),
+        tables.ledger.stripes.unfinished().size(),
+        waiting);
+  }
+
+  /// Changes nothing.
+  ///
+  /// @throws ClusterException as the command would be refused
+  public void requirePossible(Command.BeginCoding command) throws ClusterException {
+    var _ = new Stripes(tables).plan(command);
+  }
+
+  /// A sparse one is about to be compacted.
+  private boolean isDue(SegmentRow segment, Redundancy.Coding coding, Instant now) {
+    return segment.sealedAt != null
+        && !segment.isSparse(tables.geometry)
+        && Duration.between(segment.sealedAt, now).compareTo(coding.after()) >= 0
+        && Objects.requireNonNull(tables.volumes.get(segment.volume())).lineage.stripe == null
+        && !tables.volumes.containsKey(StripeRow.UNFINISHED + segment.volume());
+  }
+
+  Stripe view(StripeRow stripe) {
+    var views = new Views(tables);
+    var row = stripe.volume();
+    return new Stripe(
+        stripe.data,
+        stripe.blocks,
+        IntStream.range(0, row.slots.length).mapToObj(number -> views.slot(row, number)).toList(),
+        Optional.ofNullable(stripe.original())
+            .map(tables.volumes::get)
+            .map(original -> views.slot(original, 0))
+            .orElse(null));
+  }
+}

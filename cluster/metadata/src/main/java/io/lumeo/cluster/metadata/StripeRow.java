@@ -1,0 +1,43 @@
+package io.lumeo.cluster.metadata;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// A stripe as it is kept: a snapshot whose slots are the fragments, each with one replica. It is
+/// alone in its lineage, and exists as long as that snapshot does.
+final class StripeRow {
+  /// While it is being made, its snapshot has this before the uuid of the original.
+  static final String UNFINISHED = "~coding";
+
+  final Lineage lineage;
+  final int data;
+  final int blocks;
+
+  StripeRow(Lineage lineage, int data, int blocks) {
+    this.lineage = lineage;
+    this.data = data;
+    this.blocks = blocks;
+  }
+
+  boolean exists() {
+    return !lineage.members.isEmpty();
+  }
+
+  VolumeRow volume() {
+    return lineage.members.firstEntry().getValue();
+  }
+
+  List<ExtentRow> fragments() {
+    return List.of(volume().slots);
+  }
+
+  int rows() {
+    return Math.ceilDiv(blocks, data);
+  }
+
+  /// The uuid of the volume that it is being made of; null once it has replaced that.
+  @Nullable String original() {
+    var uuid = volume().uuid();
+    return uuid.startsWith(UNFINISHED) ? uuid.substring(UNFINISHED.length()) : null;
+  }
+}

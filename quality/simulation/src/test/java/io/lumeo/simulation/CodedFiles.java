@@ -1,0 +1,204 @@
+package io.lumeo.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.files.FileClient;
+import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.gateway.Gateway;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileHealth;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Segment;
+import io.lumeo.cluster.protocol.Span;
+import io.lumeo.cluster.protocol.Stripe;
+import io.lumeo.simulation.SimulatedCluster.Shape;
+import io.lumeo.testing.SimulatedLoop;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/// A simulated cluster with files that are to be erasure-coded, and a client that never dies.
+final class CodedFiles {
+  static final Geometry GEOMETRY = new Geometry(16, 32);
+
+  final SimulatedCluster cluster;
+
+  /// What was uploaded, by the id of its version.
+  final SortedMap<Long, byte[]> uploaded = new TreeMap<>();
+
+  private final Random random;
+  private final Redundancy.Coding coding;
+  private final SimulatedLoop loop;
+  private final FileClient client;
+
+  CodedFiles(Random random, int datanodes, int data, int parity) {
+    this(random, datanodes, new Redundancy.Coding(data, parity, Duration.ZERO, 0));
+  }
+
+  CodedFiles(Random random, int datanodes, Redundancy.Coding coding) {
+    this.random = random;
+    this.coding = coding;
+    cluster = new SimulatedCluster(random, new Shape(GEOMETRY, 3, datanodes, 0, 1, 16 * 512));
+    loop = new SimulatedLoop(cluster.clock, random);
+    var network = cluster.network.from("client", new Peer(Peer.Role.ADMIN, "client"), loop);
+    var masters = cluster.names(Peer.Role.MASTER);
+    var settings = new Gateway.Settings("client", "", "", "", masters, GEOMETRY, cluster.timings);
+    var gateway = new Gateway(loop, network, settings);
+    gateway.start();
+    client = new FileClient(loop, network, gateway, settings);
+  }
+
+  /// Uploads a file of one span, and gives its id.
+  long upload(int sizeBytes) throws ClusterException {
+    var bytes = new byte[sizeBytes];
+    random.nextBytes(bytes);
+    var path = "file-" + random.nextLong();
+    Supplier<CompletableFuture<FileRequest.Changed>> put =
+        () ->
+            client
+                .draft()
+                .finish(
+                    MemorySegment.ofArray(bytes),
+                    new Redundancy(3, coding),
+                    "",
+                    content ->
+                        new FileChange.Put(path, content, new TreeMap<>(), Precondition.NONE));
+    long id = cluster.await(onLoop(put)).id();
+    uploaded.put(id, bytes);
+    return id;
+  }
+
+  /// Uploads a file of a random size into a segment of its own, and seals that.
+  long uploadSealed() throws ClusterException {
+    long id = upload(random.nextInt(1, Span.maxBytes(GEOMETRY) + 1));
+    seal();
+    return id;
+  }
+
+  /// A file that fills all data fragments, once it is coded and its replicas are gone.
+  long uploadCoded() throws ClusterException {
+    long id = upload(Span.maxBytes(GEOMETRY));
+    seal();
+    awaitSettled();
+    return id;
+  }
+
+  void seal() throws ClusterException {
+    cluster.await(onLoop(client::release));
+    for (var unsealed : cluster.state().files().unsealed()) {
+      change(new FileChange.SealSegment(unsealed.segment().id()));
+    }
+  }
+
+  void change(FileChange change) throws ClusterException {
+    cluster.await(onLoop(() -> client.change(change)));
+  }
+
+  CompletableFuture<byte[]> startRead(long id, int position, int lengthBytes) {
+    return onLoop(() -> client.reader(id).read(position, lengthBytes));
+  }
+
+  byte[] read(long id) throws ClusterException {
+    return cluster.await(startRead(id, 0, uploaded.get(id).length));
+  }
+
+  void assertReadable() throws ClusterException {
+    for (var file : uploaded.entrySet()) {
+      assertThat(read(file.getKey())).isEqualTo(file.getValue());
+    }
+  }
+
+  List<Flaw> verify(long id) throws ClusterException {
+    return cluster.await(onLoop(() -> client.reader(id).check(0, uploaded.get(id).length)));
+  }
+
+  FileHealth health(long id) throws ClusterException {
+    return cluster.call(new FileRequest.GetHealth(id));
+  }
+
+  ClusterStatus status() throws ClusterException {
+    return cluster.call(new AdminRequest.Status(false));
+  }
+
+  Segment segment(long id) {
+    var files = cluster.state().files();
+    return files.segment(files.bytesBySegment(id).firstKey()).orElseThrow();
+  }
+
+  Stripe stripe(long id) {
+    var stripe = segment(id).stripe();
+    assertThat(stripe).as("the stripe of file %d", id).isNotNull();
+    return stripe;
+  }
+
+  long pid(long id, int fragment) {
+    return stripe(id).fragments().get(fragment).pid();
+  }
+
+  String holder(long id, int fragment) {
+    return stripe(id).fragments().get(fragment).current().getFirst().node();
+  }
+
+  /// Kills a datanode, and throws its disk away.
+  void destroy(String node) {
+    cluster.kill(node);
+    cluster.replaceDisk(node, 0);
+  }
+
+  long storedBytes() {
+    return cluster.names(Peer.Role.DATANODE).stream()
+        .filter(cluster::isAlive)
+        .flatMap(node -> cluster.stores(node).stream())
+        .mapToLong(MemoryExtentStore::usedBytes)
+        .sum();
+  }
+
+  /// Until every file is coded, and the datanodes that live hold each fragment once, undamaged, and
+  /// nothing else.
+  void awaitSettled() {
+    cluster.runUntil("all files are coded and whole", this::isSettled);
+    assertThat(cluster.state().violations()).isEmpty();
+  }
+
+  private boolean isSettled() {
+    long blocks = 0;
+    for (var segment : uploaded.keySet().stream().map(this::segment).distinct().toList()) {
+      var stripe = segment.stripe();
+      if (stripe == null) {
+        return false;
+      }
+      for (var fragment : stripe.fragments()) {
+        if (fragment.current().size() != 1
+            || !holds(fragment.current().getFirst().node(), fragment.pid())) {
+          return false;
+        }
+        blocks += stripe.blocksOf(fragment.index());
+      }
+    }
+    return storedBytes() == blocks * GEOMETRY.blockBytes()
+        && cluster.state().extentsToRepair(1).isEmpty();
+  }
+
+  private boolean holds(String node, long pid) {
+    var store = cluster.stores(node).getFirst();
+    return cluster.isAlive(node) && store.holds(pid) && store.damagedBlocks(pid).isEmpty();
+  }
+
+  private <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> work) {
+    var result = new CompletableFuture<T>();
+    loop.execute(() -> loop.when(work.get(), result::complete, result::completeExceptionally));
+    return result;
+  }
+}

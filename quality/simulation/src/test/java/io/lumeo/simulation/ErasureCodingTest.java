@@ -1,0 +1,260 @@
+package io.lumeo.simulation;
+
+import static io.lumeo.simulation.Scenario.assertRefused;
+import static io.lumeo.simulation.Scenario.seconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.CodingStatus;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileHealth;
+import io.lumeo.cluster.protocol.FileHealth.State;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.testing.SeededTest;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+
+/// What the manual says of erasure-coded files, each by itself.
+class ErasureCodingTest {
+  @SeededTest(seeds = 1, nightly = 20)
+  void aSealedSegmentIsCodedWhenItIsOldEnoughAndThenCostsHalf(Random random) throws IOException {
+    var it = new CodedFiles(random, 9, new Redundancy.Coding(6, 3, seconds(20), 0));
+    long id = it.upload(192);
+    it.seal();
+    it.cluster.run(seconds(19));
+    assertThat(it.storedBytes()).isEqualTo(3 * 192);
+
+    it.awaitSettled();
+    it.cluster.run(seconds(2));
+
+    it.assertReadable();
+    assertThat(it.verify(id)).isEmpty();
+    assertThat(it.storedBytes()).isEqualTo(192 * 9 / 6);
+    assertThat(holders(it, id)).doesNotHaveDuplicates();
+    assertThat(it.health(id).codedBytes()).isEqualTo(192);
+    var space = it.status().space();
+    assertThat(space.allocatedBytes()).isEqualTo(288);
+    long usableBytes = (space.validBytes() - space.reserveBytes()) * 6 / 9;
+    assertThat(it.cluster.call(new FileRequest.GetCoding()).codes())
+        .containsExactly(new CodingStatus.Code(6, 3, 1, 192, 288, usableBytes));
+    assertThat(it.status().attention()).isEmpty();
+
+    it.change(new FileChange.Purge(id));
+    it.cluster.runUntil("the fragments are freed", () -> it.storedBytes() == 0);
+  }
+
+  @SeededTest(seeds = 2, nightly = 50)
+  void anyThreeOfNineAreReadAroundAtOnceAndRebuiltWithoutACommand(Random random)
+      throws IOException {
+    var it = new CodedFiles(random, 12, 6, 3);
+    long id = it.uploadCoded();
+    var victims = holders(it, id);
+    Collections.shuffle(victims, random);
+
+    victims.subList(0, 3).forEach(it::destroy);
+
+    it.assertReadable();
+    assertThat(it.verify(id)).extracting(Flaw::node).hasSameElementsAs(victims.subList(0, 3));
+    it.awaitSettled();
+    assertThat(it.verify(id)).isEmpty();
+
+    // Only what was rebuilt can give the bytes now.
+    victims.subList(3, 6).forEach(it::destroy);
+    it.assertReadable();
+  }
+
+  @SeededTest(seeds = 2, nightly = 50)
+  void withOneFragmentTooFewFilesSaySoAndAreBackWithTheirDatanode(Random random)
+      throws IOException {
+    var it = new CodedFiles(random, 5, 3, 2);
+    long id = it.uploadCoded();
+    var nodes = holders(it, id);
+    assertThat(it.status().datanodes()).allMatch(ClusterStatus.Datanode::safeToStop);
+    it.destroy(nodes.get(0));
+    it.destroy(nodes.get(4));
+    it.cluster.run(seconds(10));
+
+    assertThat(it.health(id).state()).isEqualTo(State.DEGRADED);
+    assertThat(it.health(id).missingFragments()).containsExactly(it.pid(id, 0), it.pid(id, 4));
+    assertThat(it.status().healing().unavailable()).isZero();
+    assertThat(it.status().attention()).anyMatch(text -> text.contains("add a machine"));
+    assertThat(it.status().datanodes())
+        .allMatch(node -> node.safeToStop() == !node.up(), "only those that are up are needed");
+    it.cluster.call(new AdminRequest.RemoveNode(nodes.get(0)));
+
+    it.cluster.kill(nodes.get(1));
+    it.cluster.run(seconds(10));
+
+    assertThat(it.cluster.call(new FileRequest.ListImpaired(0)).files())
+        .extracting(FileHealth::state, FileHealth::lostBytes)
+        .containsExactly(tuple(State.UNAVAILABLE, 256L));
+    assertThat(it.status().healing().unavailable()).isEqualTo(3);
+    assertRefused(
+        () -> it.cluster.call(new AdminRequest.RemoveNode(nodes.get(1))), Code.REFUSED, "only");
+    assertThatThrownBy(() -> it.read(id)).hasMessageContaining("only 2 of the 3+2 fragments");
+
+    List.of(0, 1, 4).forEach(number -> it.cluster.start(nodes.get(number)));
+    it.awaitSettled();
+    it.assertReadable();
+    assertThat(it.health(id).state()).isEqualTo(State.HEALTHY);
+  }
+
+  @SeededTest(seeds = 1, nightly = 20)
+  void aReplicatedFileWhoseDisksAreAllGoneSaysSoToo(Random random) throws IOException {
+    var it = new CodedFiles(random, 3, 3, 2);
+    long id = it.uploadSealed();
+    var replicas = it.segment(id).slot().current();
+
+    replicas.forEach(replica -> it.destroy(replica.node()));
+    replicas.forEach(replica -> it.cluster.start(replica.node()));
+    it.cluster.run(seconds(10));
+
+    assertThat(it.health(id).state()).isEqualTo(State.UNAVAILABLE);
+  }
+
+  @SeededTest(seeds = 1, nightly = 20)
+  void tooFewMachinesAreToldAndTheFileStaysReplicatedUntilThereAreEnough(Random random)
+      throws IOException {
+    var it = new CodedFiles(random, 4, 3, 2);
+    long id = it.uploadSealed();
+    it.cluster.run(seconds(5));
+
+    assertThat(it.segment(id).stripe()).isNull();
+    assertThat(it.status().attention())
+        .singleElement()
+        .asString()
+        .contains("3+2 needs 5 machines with a datanode in service, and there are 4");
+
+    it.cluster.start("datanode-5");
+    it.awaitSettled();
+    assertThat(it.status().attention()).isEmpty();
+  }
+
+  @SeededTest(seeds = 2, nightly = 50)
+  void damageInEveryFragmentIsReadAroundAndMended(Random random) throws IOException {
+    var it = new CodedFiles(random, 5, 3, 2);
+    long id = it.uploadCoded();
+    for (int fragment = 0; fragment < 5; fragment++) {
+      assertThat(store(it, id, fragment).flip(it.pid(id, fragment), fragment / 2)).isTrue();
+    }
+
+    it.assertReadable();
+    it.verify(id); // no read needs the last one
+
+    it.awaitSettled();
+    it.cluster.run(seconds(2));
+    assertThat(it.verify(id)).isEmpty();
+    assertThat(it.status().healing().mendedReplicas()).isEqualTo(5);
+  }
+
+  @SeededTest(seeds = 1, nightly = 20)
+  void verifyNamesDamagedParityAndAnOperatorCanHaveItMendedNow(Random random) throws IOException {
+    var it = new CodedFiles(random, 5, 3, 2);
+    long id = it.uploadCoded();
+    var mend = new FileRequest.MendFragment(it.pid(id, 4));
+    store(it, id, 4).flip(it.pid(id, 4), 1);
+
+    assertThat(it.cluster.call(mend)).isEqualTo(new FileRequest.Mended(it.holder(id, 4), 16));
+    assertThat(it.cluster.call(mend).computedBytes()).isZero();
+
+    store(it, id, 4).flip(it.pid(id, 4), 1);
+    assertThat(it.verify(id))
+        .isNotEmpty()
+        .allMatch(flaw -> flaw.damaged() && flaw.node().equals(it.holder(id, 4)));
+    long replicated = it.segment(it.upload(1)).slot().pid();
+    assertRefused(
+        () -> it.cluster.call(new FileRequest.MendFragment(replicated)),
+        Code.INVALID,
+        "is replicated");
+  }
+
+  @SeededTest(seeds = 1, nightly = 20)
+  void wrongBytesUnderAGoodChecksumAreNeverGiven(Random random) throws IOException {
+    var it = new CodedFiles(random, 5, 3, 2);
+    long id = it.uploadCoded();
+
+    store(it, id, 1).write(it.pid(id, 1), 0, MemorySegment.ofArray(new byte[16]));
+
+    it.assertReadable();
+    assertThat(it.verify(id)).anyMatch(flaw -> flaw.problem().contains("do not fit"));
+  }
+
+  @SeededTest(seeds = 2, nightly = 50)
+  void fragmentsThatAreMadeWronglyNeverReplaceTheReplicas(Random random) throws IOException {
+    var it = new CodedFiles(random, 5, 3, 2);
+    long id = it.upload(256);
+    var spoiled = new ArrayList<Long>();
+    it.cluster.intercept((from, _, request, service) -> {
+      if (request instanceof DatanodeRequest.CheckRows(var stripe, _) && spoiled.isEmpty()) {
+        var fragment = stripe.fragments().get(random.nextInt(5));
+        spoiled.add(fragment.pid());
+        spoil(it.cluster.stores(fragment.current().getFirst().node()).getFirst(), fragment.pid());
+      }
+      return service.handle(from, request);
+    });
+
+    it.seal();
+    it.awaitSettled();
+
+    assertThat(it.pid(id, 0)).isGreaterThan(spoiled.getFirst());
+    assertThat(it.verify(id)).isEmpty();
+  }
+
+  @SeededTest(seeds = 2, nightly = 50)
+  void aDecommissionWaitsForAFreeMachineAndARebalanceKeepsFragmentsApart(Random random)
+      throws IOException {
+    var it = new CodedFiles(random, 5, 3, 2);
+    for (int count = 0; count < 8; count++) {
+      it.uploadCoded();
+    }
+    it.cluster.observe((_, _, state) -> assertThat(state.violations()).isEmpty());
+
+    it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
+    it.cluster.run(seconds(3));
+    assertThat(it.status().healing().waiting())
+        .anyMatch(wait -> wait.extents() == 8 && wait.reason().contains("add a machine"));
+
+    it.cluster.start("datanode-6");
+    it.awaitSettled();
+    assertThat(it.cluster.stores("datanode-1").getFirst().usedBytes()).isZero();
+
+    it.cluster.start("datanode-7");
+    it.cluster.run(seconds(2));
+    it.cluster.call(new AdminRequest.Rebalance(true));
+    it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().rebalancing());
+    it.awaitSettled();
+    assertThat(it.cluster.stores("datanode-7").getFirst().usedBytes()).isPositive();
+    it.assertReadable();
+  }
+
+  private static void spoil(MemoryExtentStore store, long pid) {
+    try {
+      store.write(pid, 64, MemorySegment.ofArray(new byte[16]));
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private static MemoryExtentStore store(CodedFiles it, long id, int fragment) {
+    return it.cluster.stores(it.holder(id, fragment)).getFirst();
+  }
+
+  private static List<String> holders(CodedFiles it, long id) {
+    int count = it.stripe(id).fragments().size();
+    return new ArrayList<>(
+        IntStream.range(0, count).mapToObj(fragment -> it.holder(id, fragment)).toList());
+  }
+}

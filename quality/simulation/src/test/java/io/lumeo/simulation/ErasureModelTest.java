@@ -1,0 +1,187 @@
+package io.lumeo.simulation;
+
+import static io.lumeo.simulation.Scenario.seconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.testing.SeededTest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeSet;
+
+/// Random histories of files that are being coded and rebuilt while masters and datanodes are
+/// killed, paused and cut off, messages are lost, late and doubled, operators move things, and two
+/// datanodes at a time lose their disks or rot. No read gives wrong bytes, no file is lost, and
+/// when the faults end every file is coded, whole, and costs what it should.
+class ErasureModelTest {
+  private static final int FILES = 5;
+  private static final int ROUNDS = 3;
+  private static final int FAULTS = 12;
+
+  /// As many as three replicas and two fragments of parity both survive.
+  private static final int DOOMED = 2;
+
+  @SeededTest(seeds = 12, nightly = 500)
+  void noFileIsLostOrWrongAndAllAreCodedAndWholeAgain(Random random) throws IOException {
+    var coding = new Redundancy.Coding(random.nextInt(2, 5), 2, seconds(2), 0);
+    var it = new CodedFiles(random, coding.data() + 2 + random.nextInt(3), coding);
+    for (int round = 0; round < ROUNDS; round++) {
+      for (int count = 0; count < FILES; count++) {
+        it.uploadSealed();
+      }
+      var faults = new Faults(it, random);
+      for (int count = 0; count < FAULTS; count++) {
+        faults.next();
+        faults.read();
+        it.cluster.run(Duration.ofMillis(random.nextInt(1 << random.nextInt(4, 14))));
+        assertThat(it.cluster.state().violations()).isEmpty();
+      }
+      faults.end();
+
+      it.assertReadable();
+      for (long id : it.uploaded.keySet()) {
+        it.verify(id); // finds the rot that no read has met
+      }
+      it.awaitSettled();
+      for (long id : it.uploaded.keySet()) {
+        assertThat(it.verify(id)).isEmpty();
+      }
+      assertThat(faults.wrongReads).isEmpty();
+    }
+  }
+
+  /// Those of one round.
+  private static final class Faults {
+    final List<String> wrongReads = new ArrayList<>();
+
+    private final CodedFiles it;
+    private final SimulatedCluster cluster;
+    private final Random random;
+    private final List<String> datanodes;
+    private final List<String> doomed;
+    private final TreeSet<String> paused = new TreeSet<>();
+    private final TreeSet<Long> purged = new TreeSet<>();
+
+    Faults(CodedFiles it, Random random) {
+      this.it = it;
+      this.cluster = it.cluster;
+      this.random = random;
+      datanodes = new ArrayList<>(cluster.names(Peer.Role.DATANODE));
+      Collections.shuffle(datanodes, random);
+      doomed = datanodes.subList(0, DOOMED);
+      cluster.network.setFaultRate(random.nextInt(3) * 0.02);
+    }
+
+    void next() throws IOException {
+      var node = any(cluster.names());
+      switch (random.nextInt(12)) {
+        case 0 -> kill(node);
+        case 1 -> revive(node);
+        case 2 -> restart(random.nextBoolean() ? node : any(cluster.names(Peer.Role.MASTER)));
+        case 3 -> pause(node);
+        case 4 -> cluster.partition(List.of(node), List.of(any(datanodes), any(cluster.names())));
+        case 5 -> cluster.network.heal();
+        case 6 -> replaceDisk(any(doomed));
+        case 7 -> rot(cluster.stores(any(doomed)).getFirst());
+        case 8 -> kill(any(doomed));
+        case 9 -> {
+          var _ =
+              cluster.send(
+                  new AdminRequest.SetMode(any(datanodes), any(List.of(NodeMode.values()))));
+        }
+        case 10 -> {
+          var _ = cluster.send(new AdminRequest.Rebalance(true));
+        }
+        default -> purge(any(List.copyOf(it.uploaded.keySet())));
+      }
+    }
+
+    void read() {
+      long id = any(List.copyOf(it.uploaded.keySet()));
+      var bytes = it.uploaded.get(id);
+      int from = random.nextInt(bytes.length);
+      var expected = Arrays.copyOfRange(bytes, from, random.nextInt(from, bytes.length) + 1);
+      var _ =
+          it.startRead(id, from, expected.length)
+              .thenAccept(read -> {
+                if (!Arrays.equals(read, expected)) {
+                  wrongReads.add("file %d from %d".formatted(id, from));
+                }
+              });
+    }
+
+    /// The pause outlasts what operators have sent and nobody has answered.
+    void end() throws IOException {
+      cluster.network.heal();
+      cluster.network.setFaultRate(0);
+      cluster.names().forEach(this::revive);
+      cluster.run(seconds(20));
+      for (var node : datanodes) {
+        cluster.call(new AdminRequest.SetMode(node, NodeMode.IN_SERVICE));
+      }
+      cluster.call(new AdminRequest.Rebalance(false));
+      for (long id : purged) {
+        it.change(new FileChange.Purge(id));
+        it.uploaded.remove(id);
+      }
+    }
+
+    private void kill(String node) {
+      if (cluster.isAlive(node)) {
+        paused.remove(node);
+        cluster.kill(node);
+      }
+    }
+
+    private void revive(String node) {
+      if (paused.remove(node)) {
+        cluster.resume(node);
+      } else if (!cluster.isAlive(node)) {
+        cluster.start(node);
+      }
+    }
+
+    private void restart(String node) {
+      kill(node);
+      revive(node);
+    }
+
+    private void pause(String node) {
+      if (cluster.isAlive(node) && paused.add(node)) {
+        cluster.pause(node);
+      }
+    }
+
+    private void replaceDisk(String node) {
+      kill(node);
+      cluster.replaceDisk(node, 0);
+      revive(node);
+    }
+
+    private void rot(MemoryExtentStore store) throws IOException {
+      for (long pid : new TreeSet<>(store.headers().keySet())) {
+        store.flip(pid, random.nextInt(4));
+      }
+    }
+
+    private void purge(long id) {
+      if (purged.size() < FILES - 1 && purged.add(id)) {
+        var _ = cluster.send(new FileRequest.Change(random.nextLong(), new FileChange.Purge(id)));
+      }
+    }
+
+    private <T> T any(List<T> choices) {
+      return choices.get(random.nextInt(choices.size()));
+    }
+  }
+}
