@@ -1,0 +1,125 @@
+# Alert rules for the nodes of a cluster. They need the jobs and the label "cluster" of lumeofs.prometheus.yaml.
+groups:
+  - name: lumeofs
+    interval: 30s
+    rules:
+      - alert: LumeoFSNoLeader
+        expr: sum by (cluster) (lumeofs_raft_is_leader) == 0 or max by (cluster) (up{job="lumeofs-master"}) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No master leads {{ $labels.cluster }}"
+          description: "Nothing can be changed or repaired. Start a majority of the masters, or mend the network between them."
+      - alert: DataNodeDown
+        expr: up{job="lumeofs-datanode"} == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Datanode {{ $labels.instance }} is down"
+          description: "Its replicas are made again elsewhere if there is room. Start it, or remove it."
+      - alert: DiskSpaceLow
+        expr: lumeofs_disk_usage_percent > 90
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Disk {{ $labels.disk }} of {{ $labels.node }} is more than 90 % full"
+          description: "Delete snapshots, rebalance, or add a disk or a datanode."
+      - alert: HighAPILatency
+        expr: lumeofs_api_latency_ms > 50
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Master {{ $labels.node }} takes more than 50 ms to answer"
+          description: "Look at the disks of the masters, and at the network between them."
+      - alert: MasterDown
+        expr: up{job="lumeofs-master"} == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Master {{ $labels.instance }} is down"
+          description: "Start it or replace it before another fails."
+      - alert: GatewayDown
+        expr: up{job="lumeofs-gateway"} == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Gateway {{ $labels.instance }} is down"
+          description: "The volumes that its machine uses stand still. Start it."
+      - alert: LumeoFSSeveralLeaders
+        expr: sum by (cluster) (lumeofs_raft_is_leader) > 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Several masters of {{ $labels.cluster }} believe that they lead"
+          description: "Only one can decide. Look for a master that is cut off, or for two clusters with one label."
+      - alert: FrequentElections
+        expr: max by (cluster) (changes(lumeofs_raft_term[15m])) > 3
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The masters of {{ $labels.cluster }} hold elections again and again"
+          description: "Look at their load and network, and raise election_timeout."
+      - alert: HeartbeatsFailing
+        expr: lumeofs_heartbeat_failure_ratio > 0.05
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.node }} misses more than 5 % of heartbeats"
+          description: "Look at the network between the masters and the other nodes."
+      - alert: HighIOLatency
+        expr: lumeofs_io_latency_ms > 20
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Datanode {{ $labels.node }} takes more than 20 ms for a request"
+          description: "Look at its disks, and at what else uses them."
+      - alert: LowThroughput
+        expr: lumeofs_io_latency_ms > 5 and lumeofs_read_throughput_mbps < 100 and lumeofs_write_throughput_mbps < 50
+        for: 30m
+        labels:
+          severity: info
+        annotations:
+          summary: "Datanode {{ $labels.node }} is slow although it carries little"
+          description: "It reads less than 100 MB/s and writes less than 50, at more than 5 ms a request. Look at its disks."
+      - alert: DiskFailed
+        expr: lumeofs_disk_failed == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Disk {{ $labels.disk }} of {{ $labels.node }} has failed"
+          description: "Its replicas are made again elsewhere. Replace it."
+      - alert: ReplicasDamaged
+        expr: lumeofs_damaged_chunks > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Damaged replicas on {{ $labels.node }} are not being mended"
+          description: "lumeo cluster status says why."
+      - alert: ReplicasMissing
+        expr: max by (cluster) (lumeofs_degraded_extents) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Extents of {{ $labels.cluster }} lack replicas"
+          description: "lumeo cluster status says what repair waits for."
+      - alert: DataUnavailable
+        expr: max by (cluster) (lumeofs_unavailable_extents) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Extents of {{ $labels.cluster }} have no replica that is up"
+          description: "Start the datanodes that are down, or bring back their disks."
