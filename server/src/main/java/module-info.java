@@ -11,7 +11,7 @@ module io.lumeo.server {
   requires transitive ch.qos.logback.classic;
   requires transitive ch.qos.logback.core;
   requires io.lumeo.cluster.node;
-  requires org.slf4j;
+  requires transitive org.slf4j;
   requires static transitive org.jspecify;
 
   exports io.lumeo.server;
