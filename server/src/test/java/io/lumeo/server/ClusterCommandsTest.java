@@ -207,6 +207,27 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void aVolumeIsSalvagedWithoutItsLostExtentAfterAsking() throws Exception {
+    cluster.lumeo("volume create frail 256M -O replicas=1,prefer-local=datanode-4");
+    cluster.write("frail", 0, 1);
+    assertThat(cluster.lumeo("cluster salvage frail")).contains("nothing is changed");
+    cluster.nodes().stop("datanode-4");
+    await()
+        .untilAsserted(() ->
+            assertThat(cluster.lumeo("cluster status"))
+                .contains("1 extent cannot be read, in frail"));
+
+    assertThat(cluster.refused(ExitCode.USAGE, "cluster salvage frail --discard"))
+        .contains("lost for good", "datanode-4", "--yes");
+    assertThat(cluster.lumeo("cluster salvage frail --discard --yes"))
+        .contains("1 extents of frail are lost for good");
+
+    assertThat(cluster.read("frail", 0)).isZero();
+    cluster.nodes().start("datanode-4");
+    cluster.nodes().awaitReady();
+  }
+
+  @Test
   void repairIsLimitedAndARebalanceAndAScrubEnd() throws Exception {
     cluster.lumeo("volume create db 1G");
     cluster.write("db", 0, 1);

@@ -87,6 +87,7 @@ class HostConsentTest {
     known.addAll(commands.ofPools("--yes", "--dir"));
     known.add("cluster remove"); // needs a cluster: ClusterCommandsTest sees it ask
     known.add("cluster revoke"); // the same
+    known.add("cluster salvage"); // the same
 
     assertThat(commands.having("--yes")).isEqualTo(known);
   }

@@ -106,6 +106,22 @@ final class Clients {
     }
   }
 
+  /// Has the clients of an extent write to it and go, so that it is closed again at once.
+  void writeBriefly(long pid) {
+    int extentBytes = (int) cluster.shape.geometry().extentBytes();
+    for (var client : List.copyOf(clients)) {
+      for (var slot :
+          cluster.state().slots(client.uuid(), 0, (int) client.volume.sizeBytes() / extentBytes)) {
+        if (slot.pid() == pid && !client.volume.isReadOnly()) {
+          client.loop.when(
+              write(client, slot.index() * extentBytes, extentBytes, true),
+              _ -> detachFrom(client.uuid()),
+              _ -> {});
+        }
+      }
+    }
+  }
+
   /// Attaches, through another gateway, a volume that this one serves.
   void takeOverFrom(String gateway) {
     var others = new ArrayList<>(cluster.names(Peer.Role.GATEWAY));

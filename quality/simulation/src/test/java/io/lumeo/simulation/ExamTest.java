@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -65,7 +66,9 @@ class ExamTest {
       rewritePage();
     }
     assertThat(PlantedFaults.ALL).hasSizeGreaterThanOrEqualTo(20);
-    assertThat(Files.readString(PAGE)).as("./dev simulate exam writes it").contains(table() + "\n");
+    assertThat(TABLE.matcher(Files.readString(PAGE)).results().map(MatchResult::group))
+        .as("./dev simulate exam writes it")
+        .containsExactly(table());
   }
 
   /// Only a seed that passes without the fault has found it.

@@ -10,6 +10,7 @@ final class Excuses {
   private final Set<String> lostDisks = new HashSet<>();
   private boolean filled;
   private boolean rotten;
+  private boolean takenOut;
 
   Excuses(SimulatedCluster cluster) {
     this.cluster = cluster;
@@ -21,6 +22,11 @@ final class Excuses {
 
   void bitFlipped() {
     rotten = true;
+  }
+
+  /// Until its datanode restarts.
+  void diskTakenOut() {
+    takenOut = true;
   }
 
   void diskLost(String datanode) {
@@ -41,12 +47,16 @@ final class Excuses {
         switch (failure.code()) {
           case LEASE_LOST -> true;
           case NO_SPACE -> filled || !lostDisks.isEmpty();
-          case DAMAGED -> rotten;
+          case DAMAGED -> rotten || ((takenOut || !lostDisks.isEmpty()) && isOfLostExtent(failure));
           default -> cluster.state().volume(volume).isEmpty() || rotten || !lostDisks.isEmpty();
         };
     if (!excused) {
       throw new AssertionError(
           "%s failed a request for no reason: %s".formatted(volume, Trace.outcome(null, failure)));
     }
+  }
+
+  private static boolean isOfLostExtent(ClusterException failure) {
+    return String.valueOf(failure.getMessage()).matches(".*(are lost|lost all its replicas).*");
   }
 }

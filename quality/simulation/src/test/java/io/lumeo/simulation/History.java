@@ -54,7 +54,9 @@ final class History {
             3 + random.nextInt(2),
             2,
             random.nextInt(3) == 0 ? 2 : 1,
-            100 * TINY.extentBytes());
+            100 * TINY.extentBytes(),
+            random.nextInt(3) == 0 ? (3 + random.nextInt(6)) * TINY.extentBytes() : 0,
+            1 + random.nextInt(3));
     this.cluster = new SimulatedCluster(random, shape);
     trace.follow(cluster.clock);
     trace.add(shape::toString);
@@ -172,7 +174,7 @@ final class History {
   }
 
   /// What is left to an operator: to end maintenance, to end the decommissions that would leave too
-  /// few datanodes, and the nightly scrub.
+  /// few datanodes, to enlarge a performance tier that repair waits for, and the nightly scrub.
   private void tendDatanodes() {
     var nodes = cluster.state().nodes();
     int spare = nodes.size() - 3;
@@ -180,6 +182,9 @@ final class History {
       if (node.mode() == NodeMode.MAINTENANCE
           || (node.mode() == NodeMode.DECOMMISSIONING && spare-- <= 0)) {
         var _ = cluster.send(new AdminRequest.SetMode(node.id(), NodeMode.IN_SERVICE));
+      }
+      if (inspector.lacksFastDisk()) {
+        cluster.tier(node.id()).orElseThrow().setCapacity(cluster.shape.diskBytes());
       }
       if (excuses.isRotten()) {
         var _ = cluster.send(new AdminRequest.ScrubNode(node.id(), ScrubAction.START));

@@ -1,11 +1,15 @@
 package io.lumeo.simulation;
 
+import static java.util.Objects.requireNonNull;
+
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Node;
+import io.lumeo.cluster.metadata.Target;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.TierSpace;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -119,6 +123,15 @@ final class Inspector {
     return state.nodes().stream().map(this::flaw).filter(Objects::nonNull).findFirst().orElse(null);
   }
 
+  /// Whether repair waits because no performance tier has room for a pinned extent.
+  boolean lacksFastDisk() {
+    var state = cluster.state();
+    return state.extentsToRepair(100).stream()
+        .anyMatch(extent ->
+            state.placeReplica(extent.pid(), Set.of()) instanceof Target.None(var why)
+                && why.contains("performance tier"));
+  }
+
   /// Masters that have applied the same commands must have the same state, to the byte.
   void checkMastersAgree() throws IOException {
     var newest = image(cluster.state());
@@ -150,7 +163,30 @@ final class Inspector {
         && !cluster.state().extentsOn(node.id(), 0, 1).isEmpty()) {
       return "the decommission of %s has not ended".formatted(node.id());
     }
-    return node.up() ? null : node.id() + " counts as down";
+    if (!node.up()) {
+      return node.id() + " counts as down";
+    }
+    return cluster.tier(node.id()).map(tier -> flaw(node, tier)).orElse(null);
+  }
+
+  /// At rest, what is pinned lies in the performance tier, and the rest leaves room there.
+  private @Nullable String flaw(Node node, MemoryExtentStore tier) {
+    long pinnedBytes = 0;
+    for (var extent : cluster.state().extentsOn(node.id(), 0, 100)) {
+      pinnedBytes += extent.pinned() ? geometry.extentBytes() : 0;
+      if (extent.pinned() && extent.current().contains(node.id()) && !tier.holds(extent.pid())) {
+        return "%s keeps a pinned extent outside its performance tier: %s"
+            .formatted(node.id(), extent);
+      }
+    }
+    if (pinnedBytes * 5 > tier.capacityBytes() * 4) {
+      return "%s has pinned %d bytes of a tier of %d"
+          .formatted(node.id(), pinnedBytes, tier.capacityBytes());
+    }
+    var report = requireNonNull(cluster.datanode(node.id()).status().performance());
+    return TierSpace.of(report).sinksFaster(false)
+        ? "nothing sinks from the full performance tier of " + node.id()
+        : null;
   }
 
   private boolean isWhole(Extent extent) {

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.VolumeInfo;
 import io.lumeo.testing.SeededTest;
@@ -118,5 +119,21 @@ class MasterFailuresTest {
     it.awaitWhole();
 
     it.assertFilled(it.cluster.attach("gateway-2", Scenario.VOLUME), 1);
+  }
+
+  @SeededTest(seeds = 1)
+  void theHeartbeatOfAGatewayWithoutLeasesNeedsNoConsensus(Random random) throws IOException {
+    var it = new Scenario(random);
+    var leader = it.cluster.leader();
+    it.followers().forEach(it.cluster::kill);
+    var status = new MasterRequest.GatewayStatus("gateway-2", "gateway-2", "host-2", 1, "");
+
+    assertThat(
+            it.cluster
+                .master(leader)
+                .handle(
+                    new Peer(Peer.Role.GATEWAY, "gateway-2"),
+                    new MasterRequest.Renew(status, List.of())))
+        .isCompleted();
   }
 }

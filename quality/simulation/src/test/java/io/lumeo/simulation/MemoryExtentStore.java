@@ -26,6 +26,7 @@ final class MemoryExtentStore implements ExtentStore {
   private final TreeMap<Long, Extent> extents = new TreeMap<>();
   private final TreeMap<Long, Extent> durable = new TreeMap<>();
   private final List<Change> unflushed = new ArrayList<>();
+  private final long firstCapacityBytes;
   private long capacityBytes;
   private long usedBlocks;
   private long createdCount;
@@ -71,6 +72,7 @@ final class MemoryExtentStore implements ExtentStore {
   MemoryExtentStore(Geometry geometry, long capacityBytes) {
     this.geometry = geometry;
     this.pageBytes = Math.min(4096, geometry.blockBytes());
+    this.firstCapacityBytes = capacityBytes;
     this.capacityBytes = capacityBytes;
   }
 
@@ -141,6 +143,11 @@ final class MemoryExtentStore implements ExtentStore {
 
   synchronized void setCapacity(long bytes) {
     capacityBytes = bytes;
+  }
+
+  /// Undoes [#setCapacity] and [#fill].
+  synchronized void resetCapacity() {
+    capacityBytes = firstCapacityBytes;
   }
 
   /// Leaves no block free.

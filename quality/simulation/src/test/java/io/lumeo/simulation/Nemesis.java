@@ -107,6 +107,10 @@ final class Nemesis {
     if (echoes && !(request instanceof AdminRequest<?>) && random.nextInt(4) == 0) {
       echo(from, to, request, service);
     }
+    if (request instanceof DatanodeRequest.Sync sync
+        && sync.mode() == DatanodeRequest.SyncMode.FINAL) {
+      meddle(from, to, sync, service);
+    }
     // A session that begins may be a replay, in which replicas hold older bytes for a moment.
     if (request instanceof DatanodeRequest.Mutation change
         && change.sequence() == 1
@@ -131,7 +135,7 @@ final class Nemesis {
       cluster.resume(name);
       var stores = cluster.stores(name);
       for (int i = 0; i < stores.size(); i++) {
-        stores.get(i).setCapacity(cluster.shape.diskBytes());
+        stores.get(i).resetCapacity();
         if (lost.contains(stores.get(i))) {
           cluster.replaceDisk(name, i);
           ailing.add(name);
@@ -140,6 +144,18 @@ final class Nemesis {
       if (!cluster.isAlive(name) || ailing.contains(name)) {
         cluster.restart(name);
       }
+    }
+  }
+
+  /// The last round of a copy trusts that its extent stays as it is, and that the replica is kept.
+  /// So a client opens, writes and closes it; or the deletion arrives that a master might have sent
+  /// just before it chose this datanode.
+  private void meddle(Peer from, String to, DatanodeRequest.Sync sync, Service service) {
+    int dice = random.nextInt(8);
+    if (dice == 0) {
+      after(Duration.ofNanos(random.nextInt(20_000_000)), () -> clients.writeBriefly(sync.pid()));
+    } else if (dice == 1) {
+      echo(from, to, new DatanodeRequest.Delete(sync.decision() - 1, List.of(sync.pid())), service);
     }
   }
 
@@ -181,9 +197,10 @@ final class Nemesis {
       }
       case ELECTION -> cluster.log.depose();
       case CLOCK_JUMP -> cluster.loop(victim).jump(Duration.ofSeconds(random.nextInt(-9999, 9999)));
-      case FILL_DISK -> fill(random.nextBoolean() ? List.of(store) : allStores());
+      case FILL_DISK -> fill(pick(List.of(List.of(store), allStores(), storesBeside(datanode))));
       case FAIL_FLUSH -> {
         store.failNextFlush();
+        excuses.diskTakenOut();
         ailing.add(datanode);
         after(awhile(), () -> kill(datanode, Duration.ZERO));
       }
@@ -206,6 +223,7 @@ final class Nemesis {
 
   private void cutPowerSoon(String datanode, MemoryExtentStore store) {
     store.cutPowerAfter(random.nextInt(6));
+    excuses.diskTakenOut();
     ailing.add(datanode);
     awaitPowerCut(datanode, store, 100);
   }
@@ -286,7 +304,7 @@ final class Nemesis {
     excuses.diskFilled();
     long freeBytes = (long) pick(List.of(0, 0, 1, 3)) * cluster.shape.geometry().blockBytes();
     stores.forEach(store -> store.setCapacity(store.usedBytes() + freeBytes));
-    after(awhile(), () -> stores.forEach(store -> store.setCapacity(cluster.shape.diskBytes())));
+    after(awhile(), () -> stores.forEach(MemoryExtentStore::resetCapacity));
   }
 
   /// Only where others have the data, and not often: the contract does not cover the loss of all.
@@ -326,6 +344,13 @@ final class Nemesis {
 
   private List<MemoryExtentStore> allStores() {
     return cluster.names().stream().flatMap(name -> cluster.stores(name).stream()).toList();
+  }
+
+  /// Those of all datanodes that have some extent which this one has: others may have room for it.
+  private List<MemoryExtentStore> storesBeside(String datanode) {
+    var extents = cluster.state().extentsOn(datanode, 0, 100);
+    var nodes = extents.isEmpty() ? List.of(datanode) : pick(extents).located();
+    return nodes.stream().flatMap(name -> cluster.stores(name).stream()).toList();
   }
 
   private void after(Duration delay, Runnable action) {

@@ -51,6 +51,52 @@ class NodesComeAndGoTest {
     assertThat(it.status().attention()).isEmpty();
   }
 
+  @SeededTest(seeds = 1)
+  void maintenanceThatLastsAnHourNeedsTheOperator(Random random) throws IOException {
+    var it = new Scenario(random, Shape.SMALL.withNodes(1, 1, 1), 1, thin(1));
+    it.detach();
+    it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.MAINTENANCE));
+    it.cluster.run(Duration.ofMinutes(55));
+    assertThat(it.status().attention()).isEmpty();
+
+    it.cluster.run(Duration.ofMinutes(10));
+
+    assertThat(it.status().healing().overdueDatanodes()).containsExactly("datanode-1");
+    assertThat(it.status().attention())
+        .singleElement()
+        .asString()
+        .contains("maintenance datanode-1 --stop");
+    it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.IN_SERVICE));
+    assertThat(it.status().attention()).isEmpty();
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void replicasThatRepairPutIntoOneZoneAreToldOfAndSpreadWhenTheOtherIsBack(Random random)
+      throws IOException {
+    var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1).withZones(2), 2, thin(2));
+    it.cluster.snapshot(Scenario.VOLUME, "before");
+    it.cluster.await(it.startWrite(0, 2));
+    var aloneInItsZone = "datanode-2";
+    it.cluster.kill(aloneInItsZone);
+    it.awaitDown(aloneInItsZone);
+    it.awaitWhole();
+    it.cluster.run(seconds(2));
+    assertThat(it.status().attention())
+        .anyMatch(line -> line.startsWith("3 extents would lose two replicas with one zone"));
+
+    it.cluster.start(aloneInItsZone);
+    it.cluster.run(seconds(10));
+
+    assertThat(it.allExtents())
+        .allMatch(
+            extent -> extent.current().size() == 2 && extent.current().contains(aloneInItsZone));
+    assertThat(it.store(aloneInItsZone).usedBytes())
+        .as("parent and child share")
+        .isEqualTo(2L * it.extentBytes + it.blockBytes);
+    assertThat(it.status().attention()).isEmpty();
+    it.assertFilled(it.cluster.attach("gateway-1", "before"), 1);
+  }
+
   @SeededTest(seeds = 3, nightly = 100)
   void theOnlyHolderOfAnExtentIsNotSafeToStopAndCannotBeRemoved(Random random) throws IOException {
     var it = new Scenario(random, Shape.SMALL, 1, thin(1));

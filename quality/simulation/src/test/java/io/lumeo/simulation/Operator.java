@@ -42,7 +42,7 @@ final class Operator {
             replicas > 1 && random.nextInt(8) == 0 ? 2 : 1,
             random.nextInt(3) == 0,
             random.nextInt(4) == 0 ? pick(cluster.names(Peer.Role.DATANODE)) : null,
-            false);
+            cluster.shape.tierBytes() > 0 && random.nextInt(3) == 0);
     long sizeBytes = (1 + random.nextInt(2)) * cluster.shape.geometry().extentBytes();
     submit(new VolumeChange.Create(uuid, uuid, sizeBytes, options, new TreeSet<>()));
     return uuid;
@@ -65,7 +65,8 @@ final class Operator {
       snapshot(random.nextInt(3) == 0 ? volumes : List.of(pick(volumes)));
     } else {
       var uuid = "clone" + ++names;
-      submit(new VolumeChange.Clone(pick(all).uuid(), uuid, uuid, null, new TreeSet<>()));
+      var thick = random.nextInt(3) == 0 ? Boolean.valueOf(random.nextBoolean()) : null;
+      submit(new VolumeChange.Clone(pick(all).uuid(), uuid, uuid, thick, new TreeSet<>()));
     }
   }
 

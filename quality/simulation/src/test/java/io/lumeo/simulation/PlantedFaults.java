@@ -127,6 +127,13 @@ final class PlantedFaults {
                       + " blockBytes, true));",
                   "return Steps.done();")),
           fault(
+              "coming back",
+              "a copy becomes current although its extent was written meanwhile",
+              new Edit(
+                  "master/ReplicaCopy",
+                  "now.version() == extent.version() ? commit(extent)",
+                  "Drains.isQuiet(now) ? commit(now)")),
+          fault(
               "after a crash",
               "replicas are not compared after a takeover",
               new Edit("master/Recovery", "nodes.size() > 1 &&", "false &&")),
@@ -178,6 +185,10 @@ final class PlantedFaults {
                       + " round)",
                   "false")),
           fault(
+              "old commands",
+              "a datanode obeys a deletion that a later decision has overtaken",
+              new Edit("datanode/Decisions", "replica.decision() > request.decision()", "false")),
+          fault(
               "flush",
               "a flush covers only one extent",
               new Edit(
@@ -195,6 +206,21 @@ final class PlantedFaults {
               "checksums",
               "damage is never mended",
               new Edit("master/Mending", "if (!damaged.isEmpty()) {", "if (false) {")),
+          fault(
+              "tiers",
+              "a pinned extent is never lifted into the performance tier",
+              new Edit("datanode/Tiering", "return pinned || (", "return !pinned && (")),
+          fault(
+              "tiers",
+              "nothing sinks from a full performance tier",
+              new Edit("datanode/Tiering", "(cold || hurried)", "cold")),
+          fault(
+              "tiers",
+              "more is pinned than a performance tier takes",
+              new Edit(
+                  "metadata/NodeSpace",
+                  "tier != null && tier.admitsPinned(extents * geometry.extentBytes())",
+                  "true")),
           fault(
               "space",
               "garbage is never deleted",

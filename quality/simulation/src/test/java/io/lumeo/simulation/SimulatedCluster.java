@@ -38,6 +38,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -64,18 +65,44 @@ final class SimulatedCluster {
   /// What a cluster begins with.
   ///
   /// @param disks of each datanode
+  /// @param tierBytes of one more disk of each, in the performance tier; 0 for none
+  /// @param zones over which the datanodes are dealt out in turn
   record Shape(
-      Geometry geometry, int masters, int datanodes, int gateways, int disks, long diskBytes) {
+      Geometry geometry,
+      int masters,
+      int datanodes,
+      int gateways,
+      int disks,
+      long diskBytes,
+      long tierBytes,
+      int zones) {
     /// 3 masters, 4 datanodes with one disk of 64 extents, 2 gateways; extents of 8 blocks of 16
     /// bytes.
     static final Shape SMALL = new Shape(new Geometry(16, 8), 3, 4, 2, 1, 64 * 128);
 
+    /// In one zone, without tiers.
+    Shape(Geometry geometry, int masters, int datanodes, int gateways, int disks, long diskBytes) {
+      this(geometry, masters, datanodes, gateways, disks, diskBytes, 0, 1);
+    }
+
+    Shape withTier(long newTierBytes) {
+      return new Shape(
+          geometry, masters, datanodes, gateways, disks, diskBytes, newTierBytes, zones);
+    }
+
+    Shape withZones(int newZones) {
+      return new Shape(
+          geometry, masters, datanodes, gateways, disks, diskBytes, tierBytes, newZones);
+    }
+
     Shape withNodes(int newMasters, int newDatanodes, int newGateways) {
-      return new Shape(geometry, newMasters, newDatanodes, newGateways, disks, diskBytes);
+      return new Shape(
+          geometry, newMasters, newDatanodes, newGateways, disks, diskBytes, tierBytes, zones);
     }
 
     Shape withDisks(int newDisks, long newDiskBytes) {
-      return new Shape(geometry, masters, datanodes, gateways, newDisks, newDiskBytes);
+      return new Shape(
+          geometry, masters, datanodes, gateways, newDisks, newDiskBytes, tierBytes, zones);
     }
   }
 
@@ -253,6 +280,14 @@ final class SimulatedCluster {
         .toList();
   }
 
+  /// The disk of a datanode that is in the performance tier.
+  Optional<MemoryExtentStore> tier(String name) {
+    return disks.getOrDefault(name, List.of()).stream()
+        .filter(Datanode.Disk::performance)
+        .map(disk -> (MemoryExtentStore) disk.store())
+        .findAny();
+  }
+
   /// Gives a datanode these disks from its next start on.
   void setDisks(String name, List<Datanode.Disk> replacements) {
     disks.put(name, List.copyOf(replacements));
@@ -407,10 +442,14 @@ final class SimulatedCluster {
   private Datanode startDatanode(String name, String address, SimulatedLoop loop, Network peers) {
     var own =
         disks.computeIfAbsent(
-            name, _ -> IntStream.range(0, shape.disks()).mapToObj(this::emptyDisk).toList());
+            name,
+            _ ->
+                IntStream.range(0, shape.disks() + (shape.tierBytes() > 0 ? 1 : 0))
+                    .mapToObj(this::emptyDisk)
+                    .toList());
     var settings =
         new Datanode.Settings(
-            name, address, host(name), "zone", masterAddresses(), shape.geometry(), timings);
+            name, address, host(name), zone(name), masterAddresses(), shape.geometry(), timings);
     var datanode = new Datanode(loop, peers, settings, own);
     datanode.start();
     return datanode;
@@ -427,8 +466,16 @@ final class SimulatedCluster {
   }
 
   private Datanode.Disk emptyDisk(int index) {
-    var store = new MemoryExtentStore(shape.geometry(), shape.diskBytes());
-    return new Datanode.Disk("disk-" + (index + 1), false, store);
+    boolean performance = index == shape.disks();
+    var store =
+        new MemoryExtentStore(
+            shape.geometry(), performance ? shape.tierBytes() : shape.diskBytes());
+    return new Datanode.Disk("disk-" + (index + 1), performance, store);
+  }
+
+  private String zone(String datanode) {
+    return "zone-"
+        + Integer.parseInt(datanode.substring(datanode.indexOf('-') + 1)) % shape.zones();
   }
 
   private List<String> masterAddresses() {

@@ -2,7 +2,6 @@ package io.lumeo.simulation;
 
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Outcome;
 import io.lumeo.cluster.protocol.VolumeChange;
 import java.util.HashMap;
@@ -37,7 +36,7 @@ final class VolumeModels {
         case Command.AbandonOpen abandon ->
             after
                 .extent(abandon.pid())
-                .filter(extent -> extent.phase() == Extent.Phase.RECOVERING)
+                .filter(extent -> extent.phase().needsRecovery())
                 .ifPresent(extent -> served.remove(extent.writer()));
         case Command.ChangeVolumes change when changes.add(change.id()) -> apply(change.change());
         default -> {} // the others move replicas, not content

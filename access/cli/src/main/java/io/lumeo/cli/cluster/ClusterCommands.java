@@ -93,6 +93,62 @@ public final class ClusterCommands {
     printer(options).list(cluster.administration().extents(uuid), ClusterText.EXTENTS);
   }
 
+  @Command(
+      name = "salvage",
+      description = {
+        "Lets a volume go on without the extents that have lost all their replicas, and asks first.",
+        "Their datanodes must be stopped, not just cut off from the masters. The extents fail every read and write until a replica is back, and the rest of the volume can be used."
+      })
+  void salvage(
+      @Mixin ClusterOptions options,
+      @Parameters(paramLabel = "VOLUME", description = "The name of a volume that is not in use.")
+          String volume,
+      @Option(
+              names = "--discard",
+              description =
+                  "Give those extents up for good: they read as zeroes, and can be written.")
+          boolean discard,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do it without asking.")
+          boolean yes)
+      throws StorageFailure, IOException {
+    var cluster = cluster(options);
+    var uuid = new NameResolver(cluster.system().outline()).volumeOrSnapshot(volume).uuid();
+    var lost = cluster.administration().unreadable(uuid);
+    if (lost.isEmpty()) {
+      printer(options)
+          .done("every extent of %s has a replica; nothing is changed".formatted(volume), lost);
+      return;
+    }
+    var what =
+        "%d extents of %s %s"
+            .formatted(
+                lost.size(),
+                volume,
+                discard
+                    ? "are lost for good, and read as zeroes"
+                    : "cannot be used until a replica is back");
+    var nodes =
+        lost.stream().flatMap(extent -> extent.located().stream()).distinct().sorted().toList();
+    console.requireConsent(
+        yes,
+        "%s; %s must be stopped or have lost them, not just be cut off"
+            .formatted(what, String.join(", ", nodes)));
+    cluster.change(
+        "cluster.salvage",
+        "volumes/" + uuid,
+        what,
+        () -> cluster.administration().salvage(uuid, lost, discard));
+    var printer = printer(options);
+    printer.document(
+        lost,
+        () -> {
+          printer.list(lost, ClusterText.EXTENTS);
+          printer.done(what, lost);
+        });
+  }
+
   @Command(name = "token", description = "Prints a secret with which one new node joins, once.")
   void token(
       @Mixin ClusterOptions options,

@@ -11,6 +11,7 @@ import io.lumeo.storage.StorageSystem;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.stream.Gatherers;
 
 /// What operators do to the nodes of a cluster: the [extension][StorageSystem#extension] of its
 /// system. A change returns when the masters have decided it; [#status] shows the work that
@@ -50,6 +51,34 @@ public final class ClusterAdministration {
   /// The table of the volume or snapshot of that uuid.
   public List<ExtentView> extents(String volume) throws StorageFailure {
     return masters.extents(volume).stream().map(ExtentView::of).toList();
+  }
+
+  /// The first 10,000 of its extents that cannot be read, because no replica is to be had.
+  public List<ExtentView> unreadable(String volume) throws StorageFailure {
+    return masters
+        .call("list the extents that cannot be read", new AdminRequest.ListUnreadable(volume))
+        .extents()
+        .stream()
+        .map(ExtentView::of)
+        .toList();
+  }
+
+  /// Lets a volume go on without extents that [#unreadable] has given, and returns those. The
+  /// caller vouches that their datanodes, if they are down, are stopped.
+  ///
+  /// @param discard whether they read as zeroes from now on; if not, they fail until a replica is
+  ///   back
+  /// @throws StorageFailure.Refused if the volume is in use, or one of them has a replica again
+  public List<ExtentView> salvage(String volume, List<ExtentView> extents, boolean discard)
+      throws StorageFailure {
+    for (var pids :
+        extents.stream()
+            .map(ExtentView::pid)
+            .gather(Gatherers.windowFixed(AdminRequest.Salvage.MOST_PIDS))
+            .toList()) {
+      masters.call("salvage the volume", new AdminRequest.Salvage(volume, pids, discard));
+    }
+    return extents;
   }
 
   /// Makes a secret with which one node of this role can join, once.

@@ -81,7 +81,8 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
       add(
           Trouble.DATA_UNAVAILABLE,
           ClusterInventory.POOL,
-          "%d extents have no current replica that is up".formatted(healing.unavailable()),
+          "%d extents have no current replica that is up, in: %s"
+              .formatted(healing.unavailable(), String.join(", ", healing.unreadableVolumes())),
           "Start the datanodes that are down; do not remove them or wipe their disks.");
     }
     if (healing.degraded() > 0 && healing.copies().isEmpty() && !healing.waiting().isEmpty()) {
@@ -123,10 +124,10 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
         .forEach(gateway -> down(gateway.node()));
   }
 
-  private static boolean isExpectedAway(ClusterStatus.Datanode datanode) {
+  private boolean isExpectedAway(ClusterStatus.Datanode datanode) {
     return switch (datanode.mode()) {
       case IN_SERVICE -> false;
-      case MAINTENANCE -> true;
+      case MAINTENANCE -> !status.healing().overdueDatanodes().contains(datanode.status().node());
       case DECOMMISSIONING -> datanode.remainingExtents() == 0;
     };
   }

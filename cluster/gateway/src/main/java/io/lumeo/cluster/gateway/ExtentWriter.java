@@ -6,6 +6,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.Lease;
 import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Replica;
 import io.lumeo.cluster.protocol.Slot;
 import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
@@ -57,6 +58,9 @@ final class ExtentWriter implements WriteSession.Listener {
   private int refusals;
   private int dirtyBeats;
   private int idleBeats;
+
+  /// The masters are not asked for room again before so many heartbeats have passed.
+  private int roomBeats;
 
   ExtentWriter(Surroundings around, HeldLease lease, VolumeTable table, int index) {
     this.around = around;
@@ -128,6 +132,7 @@ final class ExtentWriter implements WriteSession.Listener {
 
   void beat() {
     idleBeats++;
+    roomBeats = Math.max(0, roomBeats - 1);
     if (session != null) {
       session.beat();
       dirtyBeats = session.isClean() ? 0 : dirtyBeats + 1;
@@ -174,7 +179,10 @@ final class ExtentWriter implements WriteSession.Listener {
   @Override
   public void refused(Change change, ClusterException why) {
     boolean alone = slot().current().size() == 1;
-    if (!change.settled.isDone() && (alone || !change.mayBeApplied)) {
+    if (mayFindRoom(why)) {
+      phase = Phase.OPENING;
+      makeRoom(0);
+    } else if (!change.settled.isDone() && (alone || !change.mayBeApplied)) {
       reopen(List.of(), 0);
       change.fail(why);
     } else if (++refusals < REFUSALS) {
@@ -211,6 +219,39 @@ final class ExtentWriter implements WriteSession.Listener {
     }
   }
 
+  private boolean mayFindRoom(ClusterException why) {
+    return why.code() == Code.NO_SPACE && roomBeats == 0 && slot().generation() != 0;
+  }
+
+  /// Has the masters move the extent to datanodes with room, and then opens it again.
+  private void makeRoom(int attempts) {
+    if (lease.hasEnded()) {
+      return;
+    }
+    var slot = slot();
+    var full = slot.current().stream().map(Replica::node).toList();
+    around
+        .loop()
+        .when(
+            lease.ask(id -> new MasterRequest.MakeRoom(id, index, slot.generation(), full)),
+            _ -> tryAgain(),
+            failure -> {
+              switch (failure.code()) {
+                case BUSY -> makeRoom(0); // the master has waited before it said so
+                case UNREACHABLE, NOT_LEADER ->
+                    around.later(attempts + 1, () -> makeRoom(attempts + 1));
+                default -> tryAgain();
+              }
+            });
+  }
+
+  private void tryAgain() {
+    roomBeats = IDLE_BEATS;
+    if (!lease.hasEnded()) {
+      reopen(List.of(), 0);
+    }
+  }
+
   /// Never given up: an attempt that seemed to fail may yet open the extent.
   private void open(Function<Lease, MasterRequest<Slot>> request, int attempts) {
     if (lease.hasEnded()) {
@@ -222,7 +263,14 @@ final class ExtentWriter implements WriteSession.Listener {
             lease.ask(request),
             this::opened,
             failure -> {
-              if (failure.code() == Code.NO_SPACE && session == null) {
+              if (mayFindRoom(failure)) {
+                // The datanodes cannot even make a child. Repair may have moved its parent since
+                // the table was read.
+                around.loop().when(table.refresh(index), _ -> makeRoom(0), _ -> makeRoom(0));
+                return;
+              }
+              if (session == null
+                  && (failure.code() == Code.NO_SPACE || failure.code() == Code.DAMAGED)) {
                 var refused = List.copyOf(held);
                 held.clear();
                 refused.forEach(change -> change.fail(failure));

@@ -144,6 +144,26 @@ final class VolumeReader {
       answer(question.ofNothing().get(), result);
       return;
     }
+    if (slot.current().isEmpty()) {
+      // It was lost when the table was read, and may be back.
+      Runnable fail =
+          () ->
+              result.completeExceptionally(
+                  unreadable(slot, new ClusterException(Code.DAMAGED, "all of them are lost")));
+      around
+          .loop()
+          .when(
+              table.refresh(index),
+              _ -> {
+                if (table.slot(index).current().isEmpty()) {
+                  fail.run();
+                } else {
+                  attempt(question, attempts, deadline, result);
+                }
+              },
+              _ -> fail.run());
+      return;
+    }
     var request = question.request().apply(slot, sequence);
     around
         .loop()

@@ -174,7 +174,7 @@ final class WriteSession {
             .filter(link -> survivors.stream().anyMatch(r -> r.node().equals(link.replica.node())))
             .mapToLong(link -> link.refusedFrom)
             .max()
-            .orElse(Long.MAX_VALUE);
+            .orElseGet(this::refusedByAllFrom);
     long sequence = durable;
     for (var change : changes) {
       change.mayBeApplied |= ++sequence < refusedFrom;
@@ -187,6 +187,11 @@ final class WriteSession {
   CompletableFuture<Done> confirm() {
     var nothing = new DatanodeRequest.Read(slot.pid(), slot.generation(), 0, 0, 0);
     return around.all(links.stream().map(link -> around.ask(link.replica, nothing)).toList());
+  }
+
+  /// For survivors that are all new, and so copies of any of these replicas.
+  private long refusedByAllFrom() {
+    return links.stream().mapToLong(link -> link.refusedFrom).max().orElseThrow();
   }
 
   private long sent() {

@@ -28,6 +28,7 @@ final class Administration {
   private final Term term;
   private final ClusterState state;
   private final Submissions submissions;
+  private final Salvages salvages;
   private final Membership membership;
   private final Scans scans;
   private final Rebalancer rebalancer;
@@ -36,6 +37,7 @@ final class Administration {
   Administration(
       Term term,
       Submissions submissions,
+      Salvages salvages,
       Membership membership,
       Scans scans,
       Rebalancer rebalancer,
@@ -43,6 +45,7 @@ final class Administration {
     this.term = term;
     this.state = term.state();
     this.submissions = submissions;
+    this.salvages = salvages;
     this.membership = membership;
     this.scans = scans;
     this.rebalancer = rebalancer;
@@ -55,6 +58,8 @@ final class Administration {
       case AdminRequest.ListVolumes list -> read(() -> volumes(state, list, false));
       case AdminRequest.GetVolumes(var uuids) -> read(() -> volumes(uuids));
       case AdminRequest.ListExtents list -> read(() -> extents(list));
+      case AdminRequest.ListUnreadable(var volume) -> read(() -> salvages.list(volume));
+      case AdminRequest.Salvage salvage -> salvages.salvage(salvage);
       case AdminRequest.Explain(var volume) -> read(() -> state.explain(volume));
       case AdminRequest.Preview(var change) -> read(() -> state.preview(change));
       case AdminRequest.Status _ -> read(status::get);

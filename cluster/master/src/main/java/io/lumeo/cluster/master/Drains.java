@@ -73,6 +73,11 @@ final class Drains {
       return Futures.done();
     }
     for (var extent : extents) {
+      if (extent.phase() == Extent.Phase.LOST) {
+        return ClusterException.failure(
+            Code.BUSY,
+            "an extent was being written, and has lost all its replicas; bring one back, or see: lumeo cluster salvage --help");
+      }
       if (extent.phase() != Extent.Phase.CLOSED
           && extent.current().stream()
               .flatMap(node -> state.node(node).stream())

@@ -28,6 +28,7 @@ final class Leader {
   private final Gateways gateways;
   private final Leases leases;
   private final Openings openings;
+  private final Overflows overflows;
   private final Administration administration;
   private final FileService files;
 
@@ -45,17 +46,28 @@ final class Leader {
     var mending = new Mending(term, detector, drains, syncs);
     inventories = new Inventories(term, mending);
     var relocations = new Relocations(term, detector, drains, syncs, mending);
+    overflows = new Overflows(term, detector, drains, relocations);
     var repair = new RepairScheduler(term, detector, relocations);
     var rebalancer = new Rebalancer(term, relocations, repair, inventories);
     var coder = new Coder(term);
     files = new FileService(term, coder, mending);
     var sources =
         new StatusReport.Sources(
-            gateways, detector, recovery, mending, relocations, repair, rebalancer, coder);
+            gateways,
+            detector,
+            recovery,
+            mending,
+            relocations,
+            repair,
+            rebalancer,
+            coder,
+            new Maintenance(term));
+    var submissions = new Submissions(term, drains, leases);
     administration =
         new Administration(
             term,
-            new Submissions(term, drains, leases),
+            submissions,
+            new Salvages(term, detector, mending, submissions),
             new Membership(term, gateways),
             new Scans(term, inventories),
             rebalancer,
@@ -92,6 +104,8 @@ final class Leader {
       case MasterRequest.ReadTable read -> leases.readTable(read);
       case MasterRequest.Open open ->
           leases.require(open.lease()).thenCompose(_ -> openings.open(open));
+      case MasterRequest.MakeRoom full ->
+          leases.require(full.lease()).thenCompose(_ -> overflows.makeRoom(full));
       case MasterRequest.Close close -> openings.close(close);
     };
   }

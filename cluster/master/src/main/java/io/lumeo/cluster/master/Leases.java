@@ -5,7 +5,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Holder;
+import io.lumeo.cluster.metadata.Node;
 import io.lumeo.cluster.metadata.Volume;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -20,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Grants, renews and ends the leases of gateways.
@@ -114,7 +117,7 @@ final class Leases {
             request.attachment(),
             request.resumes());
     return term.until(
-            () -> state.lease(uuid).isEmpty() && state.activeExtents(uuid).isEmpty(),
+            () -> state.lease(uuid).isEmpty() && unfenced(uuid).findAny().isEmpty(),
             term.timings().heartbeat())
         .thenCompose(free -> free ? term.propose(command) : failedFuture(busy(volume)))
         .thenCompose(granted -> {
@@ -136,12 +139,33 @@ final class Leases {
             .lease(volume.uuid())
             .map(holder ->
                 "volume %s is in use at gateway %s".formatted(volume.name(), holder.gateway()))
-            .orElse(
-                "volume %s is being recovered after its last gateway".formatted(volume.name())));
+            .orElseGet(() -> whyNotRecovered(volume)));
   }
 
-  /// Gives those that are renewed.
+  private String whyNotRecovered(Volume volume) {
+    return unfenced(volume.uuid())
+        .map(extent ->
+            extent.current().stream()
+                .filter(id -> state.node(id).filter(Node::up).isEmpty())
+                .toList())
+        .filter(down -> !down.isEmpty())
+        .findFirst()
+        .map(down ->
+            "volume %s was being written on %s, which is down; start it, or see: lumeo cluster salvage --help"
+                .formatted(volume.name(), String.join(" and ", down)))
+        .orElse("volume %s is being recovered after its last gateway".formatted(volume.name()));
+  }
+
+  private Stream<Extent> unfenced(String uuid) {
+    return state.activeExtents(uuid).stream().filter(extent -> extent.phase() != Extent.Phase.LOST);
+  }
+
+  /// Gives those that are renewed. To confirm that it leads costs an entry in the log of every
+  /// master, which the heartbeat of an idle gateway is not worth.
   CompletableFuture<List<MasterRequest.Attachment>> renew(List<Lease> leases) {
+    if (leases.isEmpty()) {
+      return completedFuture(List.of());
+    }
     leases.forEach(this::extend);
     return term.confirm()
         .thenApply(_ -> leases.stream().filter(this::extend).map(this::attachment).toList());

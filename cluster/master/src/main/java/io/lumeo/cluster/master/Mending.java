@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -104,12 +104,16 @@ final class Mending {
   }
 
   int damagedExtents() {
-    return count(found -> !found.nodes(Inspection.Verdict.DAMAGED).isEmpty());
+    return (int)
+        inspections().filter(found -> !found.nodes(Inspection.Verdict.DAMAGED).isEmpty()).count();
   }
 
   /// Extents whose datanodes are up, but none has its replica.
-  int lostExtents() {
-    return count(Inspection::isLost);
+  Set<Long> lostExtents() {
+    return inspections()
+        .filter(Inspection::isLost)
+        .map(found -> found.extent().pid())
+        .collect(Collectors.toSet());
   }
 
   /// Whether it is one of the [#lostExtents].
@@ -124,12 +128,8 @@ final class Mending {
     return cases.values().stream().flatMap(it -> Stream.ofNullable(it.waitsFor));
   }
 
-  private int count(Predicate<Inspection> which) {
-    return (int)
-        cases.values().stream()
-            .flatMap(it -> Stream.ofNullable(it.inspection))
-            .filter(which)
-            .count();
+  private Stream<Inspection> inspections() {
+    return cases.values().stream().flatMap(it -> Stream.ofNullable(it.inspection));
   }
 
   private void startMore() {

@@ -97,6 +97,7 @@ final class Openings {
   private CompletableFuture<Slot> begin(Place place, MasterRequest.Open request) {
     var extent = extentAt(place).orElse(null);
     if (extent == null
+        || extent.phase() == Extent.Phase.LOST
         || state.lease(place.volume()).filter(it -> it.lease().equals(request.lease())).isEmpty()) {
       // The state machine says best what is wrong.
       return attempt(place, request, Map.of());

@@ -10,13 +10,14 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Moves replicas from full datanodes to empty ones, one family of extents at a time and only while
-/// repair is idle, until [ClusterState#nextMove] finds no more. It also keeps the operator's
-/// settings for both.
+/// repair is idle, until [ClusterState#nextMove] finds no more. In the same way, but unasked, it
+/// spreads replicas that are too close together. It also keeps the operator's settings for repair.
 final class Rebalancer {
   private static final Logger LOG = System.getLogger(Rebalancer.class.getName());
 
@@ -25,6 +26,7 @@ final class Rebalancer {
   private final Relocations relocations;
   private final RepairScheduler repair;
   private final Inventories inventories;
+  private final Crowding crowding;
   private CompletableFuture<Done> setting = Futures.done();
   private boolean moving;
   private @Nullable Setback setback;
@@ -35,6 +37,7 @@ final class Rebalancer {
     this.relocations = relocations;
     this.repair = repair;
     this.inventories = inventories;
+    this.crowding = new Crowding(term);
     term.every(term.timings().heartbeat(), this::moveNext);
   }
 
@@ -44,6 +47,11 @@ final class Rebalancer {
 
   CompletableFuture<Done> setLimit(long bytesPerSecond) {
     return set(() -> new Command.SetRepair(state.rebalancing(), bytesPerSecond));
+  }
+
+  /// See [Crowding].
+  int crowdedExtents() {
+    return crowding.extents();
   }
 
   /// Why it waits, if it does.
@@ -64,26 +72,35 @@ final class Rebalancer {
   }
 
   private void moveNext() {
-    if (!state.rebalancing()
-        || moving
+    if (moving
         || !setting.isDone()
         || !repair.isIdle()
         || (setback != null && setback.pauses(term))) {
       return;
     }
-    var move = state.nextMove().orElse(null);
-    if (move == null) {
-      LOG.log(Level.INFO, "the rebalance is finished");
-      setback = null;
-      term.background(setRunning(false));
-      return;
+    if (state.rebalancing()) {
+      state
+          .nextMove()
+          .ifPresentOrElse(move -> begin(move, "rebalance", state::rebalancing), this::finish);
+    } else {
+      crowding.nextMove().ifPresent(move -> begin(move, "spread", () -> true));
     }
+  }
+
+  private void finish() {
+    LOG.log(Level.INFO, "the rebalance is finished");
+    setback = null;
+    term.background(setRunning(false));
+  }
+
+  private void begin(Move move, String purpose, BooleanSupplier wanted) {
     moving = true;
     term.when(
-        relocations.claim(move.pids(), () -> make(move)),
+        relocations.claim(move.pids(), () -> make(move, purpose, wanted)),
         _ -> {
           moving = false;
           setback = null;
+          crowding.made(move);
           term.after(Duration.ZERO, this::moveNext);
         },
         failure -> {
@@ -93,11 +110,10 @@ final class Rebalancer {
   }
 
   /// The next move must be chosen on what this one has left, so it ends with the source's report.
-  private CompletableFuture<Done> make(Move move) {
+  private CompletableFuture<Done> make(Move move, String purpose, BooleanSupplier wanted) {
     var steps = Futures.done();
     for (long pid : move.pids()) {
-      steps =
-          steps.thenCompose(_ -> relocations.copy(pid, move.to(), "rebalance", state::rebalancing));
+      steps = steps.thenCompose(_ -> relocations.copy(pid, move.to(), purpose, wanted));
     }
     for (long pid : move.pids()) {
       steps = steps.thenCompose(_ -> relocations.drop(pid, move.from()));

@@ -43,10 +43,13 @@ final class Recovery {
     term.every(term.timings().heartbeat().dividedBy(4), this::startMore);
   }
 
-  /// How many extents could not be recovered so far because no replica answered.
-  int stuckExtents() {
+  /// The extents that keep their volumes from a lease, because no replica has answered so far.
+  List<Extent> stuckExtents() {
     stuck.removeIf(pid -> recovering(pid).isEmpty());
-    return stuck.size();
+    return stuck.stream()
+        .flatMap(pid -> recovering(pid).stream())
+        .filter(extent -> extent.phase() != Extent.Phase.LOST)
+        .toList();
   }
 
   private void startMore() {
@@ -88,7 +91,10 @@ final class Recovery {
               extent.current().stream().filter(node -> !failed.contains(node)).toList();
           if (candidates.isEmpty()) {
             stuck.add(pid);
-            return ClusterException.failure(Code.BUSY, "no replica of extent " + pid + " answers");
+            return markIfLost(extent)
+                .thenCompose(_ ->
+                    ClusterException.failure(
+                        Code.BUSY, "no replica of extent " + pid + " answers"));
           }
           return fencing
               .prepare(
@@ -98,6 +104,19 @@ final class Recovery {
                       ? reconcile(extent, result.prepared(), failed, syncFailed)
                       : attempt(pid, union(failed, result.failed().keySet()), syncFailed));
         });
+  }
+
+  /// A datanode that is only silent may still take the last gateway's writes, and vouch for its
+  /// lease. One that says it has no replica does neither.
+  private CompletableFuture<Done> markIfLost(Extent extent) {
+    if (extent.phase() == Extent.Phase.LOST) {
+      return Futures.done();
+    }
+    return Inspection.of(term, extent, extent.current())
+        .thenCompose(found ->
+            found.nodes(Inspection.Verdict.LOST).containsAll(extent.current())
+                ? term.commit(new Command.MarkLost(extent.pid(), extent.version()))
+                : Futures.done());
   }
 
   /// Each replica holds all that was flushed, so any would do as the model. The one whose session
@@ -148,7 +167,7 @@ final class Recovery {
   }
 
   private Optional<Extent> recovering(long pid) {
-    return state.extent(pid).filter(extent -> extent.phase() == Extent.Phase.RECOVERING);
+    return state.extent(pid).filter(extent -> extent.phase().needsRecovery());
   }
 
   private static Set<String> union(Set<String> some, Set<String> others) {

@@ -58,11 +58,26 @@ final class Relocations {
   /// Keeps others off these extents while `work` runs.
   CompletableFuture<Done> claim(List<Long> pids, Supplier<CompletableFuture<Done>> work) {
     claimed.addAll(pids);
-    return Futures.andFinally(work.get(), () -> pids.forEach(claimed::remove));
+    return Futures.andFinally(
+        work.get(),
+        () -> {
+          pids.forEach(claimed::remove);
+          term.wake();
+        });
   }
 
   /// See [ReplicaCopy].
   CompletableFuture<Done> copy(long pid, String target, String purpose, BooleanSupplier wanted) {
+    return copy(pid, target, purpose, wanted, true);
+  }
+
+  /// The same without the limit of speed, because a writer waits.
+  CompletableFuture<Done> copyAtOnce(long pid, String target, String purpose) {
+    return copy(pid, target, purpose, () -> true, false);
+  }
+
+  private CompletableFuture<Done> copy(
+      long pid, String target, String purpose, BooleanSupplier wanted, boolean limited) {
     LOG.log(
         Level.DEBUG, () -> "%s: copying extent %d to datanode %s".formatted(purpose, pid, target));
     var what =
@@ -70,7 +85,7 @@ final class Relocations {
     var copy = new ReplicaCopy(term, detector, drains, syncs, what, wanted);
     copies.put(pid, copy);
     return Futures.recover(
-        Futures.andFinally(copy.run(), () -> copies.remove(pid)),
+        Futures.andFinally(copy.run(limited), () -> copies.remove(pid)),
         failure -> withdraw(pid, target, failure).thenCompose(_ -> failedFuture(failure)));
   }
 

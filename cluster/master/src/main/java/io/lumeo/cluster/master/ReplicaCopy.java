@@ -61,17 +61,19 @@ final class ReplicaCopy {
   }
 
   /// Fails with `STALE` if it is no longer wanted or possible.
-  CompletableFuture<Done> run() {
+  ///
+  /// @param limited whether the limit of speed applies to an extent that is closed
+  CompletableFuture<Done> run(boolean limited) {
     return term.propose(new Command.AddReplica(pid, target))
         .thenCompose(added -> {
           decision = added.decision();
           return extent();
         })
-        .thenCompose(extent -> Drains.isQuiet(extent) ? copyClosed(extent) : precopy(1));
+        .thenCompose(extent -> Drains.isQuiet(extent) ? copyClosed(extent, limited) : precopy(1));
   }
 
-  private CompletableFuture<Done> copyClosed(Extent extent) {
-    return round(extent, DatanodeRequest.SyncMode.FINAL, true)
+  private CompletableFuture<Done> copyClosed(Extent extent, boolean limited) {
+    return round(extent, DatanodeRequest.SyncMode.FINAL, limited)
         .thenCompose(_ -> extent())
         .thenCompose(now -> now.version() == extent.version() ? commit(extent) : precopy(1));
   }

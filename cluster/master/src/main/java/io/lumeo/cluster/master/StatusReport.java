@@ -1,17 +1,22 @@
 package io.lumeo.cluster.master;
 
 import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.metadata.Volume;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.Segment;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /// Puts the state of the cluster into words: its figures, and what needs an operator.
 final class StatusReport {
   private static final int FULL_PERCENT = 90;
+  private static final int MOST_NAMES = 10;
 
   /// The parts of a leader that know what the state does not.
   record Sources(
@@ -22,13 +27,16 @@ final class StatusReport {
       Relocations relocations,
       RepairScheduler repair,
       Rebalancer rebalancer,
-      Coder coder) {}
+      Coder coder,
+      Maintenance maintenance) {}
 
   private final Master.Settings settings;
   private final ClusterState state;
   private final ReplicatedLog.Status masters;
   private final List<ClusterStatus.Datanode> datanodes;
   private final List<String> attention = new ArrayList<>();
+  private List<String> unreadableVolumes = List.of();
+  private List<String> overdue = List.of();
 
   StatusReport(Master.Settings settings, ClusterState state, ReplicatedLog.Status masters) {
     this.settings = settings;
@@ -43,7 +51,7 @@ final class StatusReport {
       attention.add(
           "no majority of the masters answers, so nothing can be decided; start the others, or mend the network");
     }
-    unavailable(state.unavailableExtents());
+    unavailable(Set.of());
     datanodes.forEach(this::datanode);
     return status(true, List.of(), healing(0, 0, 0, List.of(), List.of()));
   }
@@ -51,13 +59,9 @@ final class StatusReport {
   ClusterStatus current(Sources leader) {
     var mending = leader.mending();
     var repair = leader.repair();
-    int stuck = leader.recovery().stuckExtents();
-    unavailable(state.unavailableExtents() + mending.lostExtents());
-    if (stuck > 0) {
-      attention.add(
-          "%s left open by a gateway cannot be recovered, so no gateway can serve the volume; start a datanode with a replica"
-              .formatted(extents(stuck)));
-    }
+    var lost = mending.lostExtents();
+    unavailable(lost);
+    stuck(leader.recovery().stuckExtents());
     masters
         .silent()
         .forEach(
@@ -79,6 +83,12 @@ final class StatusReport {
           "%s of files cannot be erasure-coded now: %s"
               .formatted(extents(wait.extents()), wait.reason()));
     }
+    overdue = leader.maintenance().overdue();
+    overdue.forEach(node ->
+        attention.add(
+            "datanode %s has been in maintenance for more than %d h, and is not replaced meanwhile; end that with: lumeo cluster maintenance %s --stop"
+                .formatted(node, Maintenance.PATIENCE.toHours(), node)));
+    crowded(leader.rebalancer().crowdedExtents());
     var listed = leader.gateways().list();
     listed.stream()
         .filter(gateway -> !gateway.up())
@@ -92,19 +102,54 @@ final class StatusReport {
         false,
         listed,
         healing(
-            mending.lostExtents(),
+            lost.size(),
             mending.damagedExtents(),
             mending.mendedReplicas(),
             leader.relocations().copies(),
             waiting));
   }
 
-  private void unavailable(int count) {
+  private void unavailable(Set<Long> lost) {
+    int count = state.unavailableExtents() + lost.size();
+    if (count > 0) {
+      unreadableVolumes = names(state.unreadableVolumes(lost, MOST_NAMES + 1).stream());
+      attention.add(
+          "%s cannot be read, in %s: no current replica is up; start the datanodes that are down, or bring back their disks; if they are gone for good, see: lumeo cluster salvage --help"
+              .formatted(extents(count), String.join(", ", unreadableVolumes)));
+    }
+  }
+
+  private void stuck(List<Extent> stuck) {
+    if (!stuck.isEmpty()) {
+      var volumes =
+          stuck.stream()
+              .flatMap(extent -> Stream.ofNullable(extent.writer()))
+              .distinct()
+              .flatMap(uuid -> state.volume(uuid).stream());
+      attention.add(
+          "%s left open by a gateway cannot be recovered, so no gateway can serve %s; start a datanode with a replica, or see: lumeo cluster salvage --help"
+              .formatted(extents(stuck.size()), String.join(", ", names(volumes))));
+    }
+  }
+
+  private void crowded(int count) {
     if (count > 0) {
       attention.add(
-          "%s cannot be read: no current replica is up; start the datanodes that are down, or bring back their disks"
+          "%s would lose two replicas with one zone or host; they are spread again as soon as a datanode elsewhere is up and has room"
               .formatted(extents(count)));
     }
+  }
+
+  private static List<String> names(Stream<Volume> volumes) {
+    var names =
+        volumes
+            .map(volume -> Segment.isHidden(volume.uuid()) ? "stored files" : volume.name())
+            .distinct()
+            .sorted()
+            .toList();
+    return names.size() <= MOST_NAMES
+        ? names
+        : Stream.concat(names.stream().limit(MOST_NAMES), Stream.of("and others")).toList();
   }
 
   private void datanode(ClusterStatus.Datanode datanode) {
@@ -148,7 +193,9 @@ final class StatusReport {
         state.rebalancing(),
         state.repairBytesPerSecond(),
         copies,
-        waiting);
+        waiting,
+        unreadableVolumes,
+        overdue);
   }
 
   private ClusterStatus status(

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Makes the changes to volumes that an operator asks for, after getting gateways out of their way.
@@ -34,21 +35,36 @@ final class Submissions {
   /// The change is first proposed as things are: one that is wrong, a repeat, or needs nothing of a
   /// gateway disturbs no writer.
   CompletableFuture<Done> submit(AdminRequest.Submit request) {
-    return attempt(request, term.nanos());
+    long start = term.nanos();
+    return persist(
+        () ->
+            ifBusy(
+                commit(request),
+                _ ->
+                    recall(replaced(request.change()), start)
+                        .thenCompose(_ -> commitDrained(request))),
+        start);
   }
 
-  private CompletableFuture<Done> attempt(AdminRequest.Submit request, long startNanos) {
-    var once =
-        ifBusy(
-            commit(request),
-            _ -> recall(request.change(), startNanos).thenCompose(_ -> commitDrained(request)));
+  /// The same for another command that is refused with `BUSY` while a volume has a lease.
+  CompletableFuture<Done> whenUnused(String volume, Supplier<CompletableFuture<Done>> commit) {
+    long start = term.nanos();
+    return persist(
+        () ->
+            ifBusy(
+                commit.get(), _ -> recall(Stream.of(volume), start).thenCompose(_ -> commit.get())),
+        start);
+  }
+
+  private CompletableFuture<Done> persist(
+      Supplier<CompletableFuture<Done>> attempt, long startNanos) {
     return ifBusy(
-        once,
+        attempt.get(),
         busy ->
             term.hasPassed(term.timings().down().multipliedBy(2), startNanos)
                 ? failedFuture(busy)
                 : term.sleep(term.timings().heartbeat().dividedBy(4))
-                    .thenCompose(_ -> attempt(request, startNanos)));
+                    .thenCompose(_ -> persist(attempt, startNanos)));
   }
 
   private static CompletableFuture<Done> ifBusy(
@@ -72,9 +88,9 @@ final class Submissions {
         new Command.ChangeVolumes(request.id(), request.change(), term.loop().now()));
   }
 
-  private CompletableFuture<Done> recall(VolumeChange change, long startNanos) {
+  private CompletableFuture<Done> recall(Stream<String> volumes, long startNanos) {
     return Futures.all(
-        replaced(change)
+        volumes
             .flatMap(name -> state.volume(name).stream())
             .flatMap(volume ->
                 state

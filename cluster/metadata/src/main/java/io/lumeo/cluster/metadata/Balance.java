@@ -1,5 +1,7 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.NodeMode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -7,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Chooses the replicas to take from a datanode: those that are surplus, and those to be moved.
@@ -16,11 +19,6 @@ final class Balance {
 
   /// The most extents of one datanode that are considered for a move.
   private static final int CANDIDATES = 4096;
-
-  /// Why a family would be moved.
-  private interface Purpose {
-    boolean isServed(List<ExtentRow> family, NodeRow from, NodeRow to);
-  }
 
   private final Tables tables;
 
@@ -51,29 +49,109 @@ final class Balance {
   }
 
   Optional<Move> nextMove() {
-    var emptiestFirst =
-        tables.nodes.values().stream()
-            .filter(node -> node.takesReplicas() && node.space.validBytes() > 0)
-            .sorted(Comparator.comparingDouble(node -> node.space.fullness(0)))
-            .toList();
+    var emptiestFirst = emptiestFirst();
     for (var from : emptiestFirst.reversed()) {
       var targets =
           emptiestFirst.stream()
               .filter(to -> from.space.fullness(0) - to.space.fullness(0) > TOLERANCE)
               .toList();
-      var move =
-          targets.isEmpty() ? Optional.<Move>empty() : moveOff(from, targets, this::evensOut);
+      var move = targets.isEmpty() ? Optional.<Move>empty() : moveOff(from, targets);
       if (move.isPresent()) {
         return move;
       }
     }
-    return emptiestFirst.reversed().stream()
-        .flatMap(from -> moveOff(from, emptiestFirst, this::spreads).stream())
-        .findFirst();
+    return Optional.empty();
+  }
+
+  /// Of so many extents after a pid, those that are in fewer zones or on fewer hosts than the
+  /// cluster has for them, be those up or down.
+  Crowded crowded(long afterPid, int limit) {
+    var nodes =
+        tables.nodes.values().stream()
+            .filter(node -> node.mode != NodeMode.DECOMMISSIONING)
+            .toList();
+    long zones = distinct(nodes, DatanodeStatus::zone);
+    long hosts = distinct(nodes, DatanodeStatus::host);
+    if (zones <= 1 && (hosts == 1 || hosts == nodes.size())) {
+      return new Crowded(List.of(), 0);
+    }
+    var page = tables.extents.page(afterPid, limit);
+    var pids = new ArrayList<Long>();
+    for (var extent : page) {
+      if (extent.referrers > 0
+          && extent.generation > 0
+          && extent.places.length == extent.lineage.replicas) {
+        var located = tables.located(extent);
+        if (distinct(located, DatanodeStatus::zone) < Math.min(located.size(), zones)
+            || distinct(located, DatanodeStatus::host) < Math.min(located.size(), hosts)
+            || isCrowdedFragment(extent, nodes)) {
+          pids.add(extent.pid);
+        }
+      }
+    }
+    return new Crowded(pids, page.size() < limit ? 0 : page.getLast().pid);
+  }
+
+  /// A move that takes a replica further from the others, with what it shares blocks with. No move
+  /// brings replicas closer together, so this one is never made back.
+  Optional<Move> spread(ExtentRow extent) {
+    for (var to : emptiestFirst()) {
+      for (var from : tables.located(extent)) {
+        if (isFurther(to, from, extent)) {
+          var family = family(eldest(extent, from, to), from);
+          family.removeIf(member -> member.placeOf(to) >= 0);
+          if (movedBytes(family, from, to).isPresent()) {
+            return Optional.of(move(family, from, to));
+          }
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /// A stripe has more fragments than there are zones, so only another place shows that it is.
+  private boolean isCrowdedFragment(ExtentRow extent, List<NodeRow> nodes) {
+    return extent.stripe() != null
+        && nodes.stream().anyMatch(to -> isFurther(to, tables.located(extent).getFirst(), extent));
+  }
+
+  private boolean isFurther(NodeRow to, NodeRow from, ExtentRow extent) {
+    var others = tables.located(extent);
+    others.remove(from);
+    others.addAll(tables.siblings(extent));
+    return extent.placeOf(to) < 0
+        && Placement.crowding(to, others) < Placement.crowding(from, others)
+        && tables.keepsApart(to, extent);
+  }
+
+  /// The first ancestor that has to go along, or the blocks that they share would be there twice.
+  private static ExtentRow eldest(ExtentRow extent, NodeRow from, NodeRow to) {
+    var eldest = extent;
+    while (eldest.parent != null
+        && eldest.parent.placeOf(from) >= 0
+        && eldest.parent.placeOf(to) < 0) {
+      eldest = eldest.parent;
+    }
+    return eldest;
+  }
+
+  private static long distinct(List<NodeRow> nodes, Function<DatanodeStatus, String> domain) {
+    return nodes.stream().map(node -> domain.apply(node.status())).distinct().count();
+  }
+
+  private List<NodeRow> emptiestFirst() {
+    return tables.nodes.values().stream()
+        .filter(node -> node.takesReplicas() && node.space.validBytes() > 0)
+        .sorted(Comparator.comparingDouble(node -> node.space.fullness(0)))
+        .toList();
+  }
+
+  private static Move move(List<ExtentRow> family, NodeRow from, NodeRow to) {
+    return new Move(family.stream().map(extent -> extent.pid).toList(), from.id(), to.id());
   }
 
   /// The candidates begin at another pid with each decision, so that none is overlooked for good.
-  private Optional<Move> moveOff(NodeRow from, List<NodeRow> targets, Purpose purpose) {
+  private Optional<Move> moveOff(NodeRow from, List<NodeRow> targets) {
     long afterPid = Math.floorMod(tables.decision * CANDIDATES, tables.lastPid + 1);
     var candidates = new LinkedHashSet<>(tables.rows(from.located, afterPid, CANDIDATES));
     candidates.addAll(tables.rows(from.located, 0, CANDIDATES - candidates.size()));
@@ -81,9 +159,8 @@ final class Balance {
       if (!Placement.holdsParent(from, root)) {
         var family = family(root, from);
         for (var to : targets) {
-          if (purpose.isServed(family, from, to)) {
-            var pids = family.stream().map(extent -> extent.pid).toList();
-            return Optional.of(new Move(pids, from.id(), to.id()));
+          if (evensOut(family, from, to)) {
+            return Optional.of(move(family, from, to));
           }
         }
       }
@@ -108,19 +185,6 @@ final class Balance {
   private boolean evensOut(List<ExtentRow> family, NodeRow from, NodeRow to) {
     long bytes = movedBytes(family, from, to).orElse(0);
     return bytes > 0 && to.space.fullness(bytes) <= from.space.fullness(-bytes);
-  }
-
-  /// Repair may have put two replicas into one zone while another zone was away. No move brings
-  /// replicas closer together, so this one is never made back.
-  private boolean spreads(List<ExtentRow> family, NodeRow from, NodeRow to) {
-    return family.stream()
-            .anyMatch(extent -> {
-              var others = tables.located(extent);
-              others.remove(from);
-              others.addAll(tables.siblings(extent));
-              return Placement.crowding(to, others) < Placement.crowding(from, others);
-            })
-        && movedBytes(family, from, to).isPresent();
   }
 
   /// Empty if the family may not be moved there, or has no room.

@@ -230,6 +230,29 @@ public final class ClusterState {
     return tables.ledger.unavailable;
   }
 
+  /// The first volumes and snapshots that have an extent which cannot be read. Visits their tables.
+  ///
+  /// @param gone extents whose replicas are missing although their datanodes are up
+  public List<Volume> unreadableVolumes(Set<Long> gone, int limit) {
+    var losses = new Losses(tables);
+    return tables.volumes.values().stream()
+        .filter(row -> losses.unreadable(row, gone).findAny().isPresent())
+        .limit(limit)
+        .map(row -> row.volume)
+        .toList();
+  }
+
+  /// All extents of a volume that cannot be read, as for [#unreadableVolumes], by slot.
+  public List<AdminRequest.ExtentInfo> unreadableExtents(String uuid, Set<Long> gone) {
+    var row = tables.volumes.get(uuid);
+    return row == null
+        ? List.of()
+        : new Losses(tables)
+            .unreadable(row, gone)
+            .mapToObj(slot -> views().extentInfo(row, slot))
+            .toList();
+  }
+
   /// The best datanode for a further replica, among those where the extent is not located.
   public Target placeReplica(long pid, Set<String> avoid) {
     var row = tables.extents.get(pid);
@@ -250,6 +273,16 @@ public final class ClusterState {
   /// are within 5 % of their capacity of one another, or no move would help.
   public Optional<Move> nextMove() {
     return new Balance(tables).nextMove();
+  }
+
+  /// Looks at so many extents after a pid for those whose replicas could be further apart.
+  public Crowded crowdedExtents(long afterPid, int limit) {
+    return new Balance(tables).crowded(afterPid, limit);
+  }
+
+  /// A move that takes the replicas of an extent further apart, if one can be made now.
+  public Optional<Move> spread(long pid) {
+    return Optional.ofNullable(tables.extents.get(pid)).flatMap(new Balance(tables)::spread);
   }
 
   public boolean rebalancing() {

@@ -85,8 +85,8 @@ public sealed interface Command {
 
   // Leases
 
-  /// Refused while the volume has a lease, or an extent that is not closed. The epoch is the
-  /// decision.
+  /// Refused while the volume has a lease, or an extent that is neither closed nor lost. The epoch
+  /// is the decision.
   ///
   /// @param resumes 0, or the epoch that must be the volume's [ClusterState#resumableEpoch]
   record GrantLease(
@@ -142,6 +142,17 @@ public sealed interface Command {
   ///
   /// @param current not empty; of the current replicas
   record Recovered(long pid, List<String> current) {}
+
+  /// Makes a recovering extent of this version [Extent.Phase#LOST]. All its current replicas have
+  /// said that they are gone, so no session of its last writer is left.
+  record MarkLost(long pid, long version) implements Command {}
+
+  /// An operator's word that the replicas of these extents are out of every gateway's reach. Those
+  /// that are recovering become [Extent.Phase#LOST]; those that the volume does not have are passed
+  /// over. Refused with `BUSY` while it has a lease.
+  ///
+  /// @param discard whether the volume gets extents that read as zeroes in their place
+  record Salvage(String volume, List<Long> pids, boolean discard) implements Command {}
 
   // Repair
 

@@ -126,6 +126,8 @@ public final class CommandCodec {
       case Command.FinishCoding c -> out.number(67).text(c.volume()).number(c.version());
       case Command.AbandonCoding c -> out.number(68).text(c.volume());
       case Command.Batch c -> out.number(21).list(c.commands(), each -> write(out, each));
+      case Command.MarkLost c -> out.number(23).number(c.pid()).number(c.version());
+      case Command.Salvage c -> out.number(24).text(c.volume()).numbers(c.pids()).flag(c.discard());
       case Command.AbandonOpen c -> out.number(22).number(c.pid()).number(c.version());
     }
   }
@@ -171,6 +173,8 @@ public final class CommandCodec {
       case 21 -> new Command.Batch(in.list(() -> read(in)));
       case 22 -> new Command.AbandonOpen(in.number(), in.number());
       case 40 -> new Command.ChangeFiles(in.number(), in.json(FileChange.class), in.instant());
+      case 23 -> new Command.MarkLost(in.number(), in.number());
+      case 24 -> new Command.Salvage(in.text(), in.numbers(), in.flag());
       default -> throw new IllegalArgumentException("it has the unknown command " + kind);
     };
   }

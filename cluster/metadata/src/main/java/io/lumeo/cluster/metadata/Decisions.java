@@ -50,6 +50,8 @@ final class Decisions {
       case Command.BeginCoding c -> done(() -> new Stripes(tables).begin(c));
       case Command.FinishCoding c -> done(() -> new Stripes(tables).finish(c));
       case Command.AbandonCoding c -> done(() -> new Stripes(tables).abandon(c));
+      case Command.MarkLost c -> done(() -> new Losses(tables).markLost(c));
+      case Command.Salvage c -> done(() -> new Losses(tables).salvage(c));
       case Command.AddReplica c -> applied(List.of(new Repairs(tables).add(c)));
       case Command.ReplicaSynced c -> applied(List.of(new Repairs(tables).synced(c)));
       case Command.DropReplica c -> applied(List.of(new Repairs(tables).drop(c)));

@@ -38,6 +38,13 @@ public record Extent(
     OPEN,
     /// Its writer lost the lease while it was open: current replicas may differ in unflushed
     /// changes.
-    RECOVERING
+    RECOVERING,
+    /// As [#RECOVERING], but no replica is to be had, and its last writer can reach none either. It
+    /// is neither read nor written until one is back, and does not keep its volume from a lease.
+    LOST;
+
+    public boolean needsRecovery() {
+      return this == RECOVERING || this == LOST;
+    }
   }
 }

@@ -66,6 +66,19 @@ final class ExtentTable {
     return all;
   }
 
+  /// Up to `limit` extents whose pids are greater than `afterPid`.
+  List<ExtentRow> page(long afterPid, int limit) {
+    int found = Arrays.binarySearch(pids, 0, end, afterPid);
+    var page = new ArrayList<ExtentRow>();
+    for (int at = found < 0 ? -found - 1 : found + 1; at < end && page.size() < limit; at++) {
+      var row = rows[at];
+      if (row != null) {
+        page.add(row);
+      }
+    }
+    return page;
+  }
+
   /// Only gaps among the pids leave anything to search.
   private int indexOf(long pid) {
     if (end == 0 || pid < pids[0] || pid > pids[end - 1]) {

@@ -20,6 +20,12 @@ final class Generations {
     if (row.cow.get(command.slot())) {
       return beginChild(row, command.slot(), inSlot).pid;
     }
+    if (inSlot.phase == Extent.Phase.LOST) {
+      throw new ClusterException(
+          Code.DAMAGED,
+          "%s of %s has lost all its replicas; bring one back, or see: lumeo cluster salvage --help"
+              .formatted(inSlot, row));
+    }
     if (inSlot.phase == Extent.Phase.RECOVERING) {
       throw new ClusterException(
           Code.BUSY, inSlot + " of " + row + " is being recovered; try again in a moment");
@@ -39,7 +45,7 @@ final class Generations {
     var extent = row.unborn.getOrDefault(slot, inSlot);
     if (extent.pid != command.pid()
         || !isPending(extent, command.generation())
-        || extent.phase == Extent.Phase.RECOVERING
+        || extent.phase.needsRecovery()
         || (extent == inSlot && row.cow.get(slot))) {
       throw new ClusterException(
           Code.STALE,
@@ -86,7 +92,7 @@ final class Generations {
     var begun = new ArrayList<Long>();
     for (long pid : command.pids()) {
       var extent = tables.extents.get(pid);
-      if (extent != null && extent.phase == Extent.Phase.RECOVERING) {
+      if (extent != null && extent.phase.needsRecovery()) {
         tables.revise(extent, () -> extent.pending = tables.nextDecision());
         begun.add(pid);
       }
@@ -99,7 +105,7 @@ final class Generations {
     for (var recovered : command.extents()) {
       var extent = tables.extents.get(recovered.pid());
       if (extent != null
-          && extent.phase == Extent.Phase.RECOVERING
+          && extent.phase.needsRecovery()
           && isPending(extent, command.generation())
           && mayBeCurrent(extent, recovered.current())) {
         tables.revise(extent, () -> commit(extent, recovered.current(), Extent.Phase.CLOSED));

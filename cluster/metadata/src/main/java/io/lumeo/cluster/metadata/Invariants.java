@@ -62,7 +62,7 @@ final class Invariants {
       check(extent.referrers == 1, extent, "is active and not of one volume alone");
       check(extent.children.length == 0, extent, "is active although it has children");
       check(
-          tables.leases.containsKey(writer.uuid()) || extent.phase == Extent.Phase.RECOVERING,
+          tables.leases.containsKey(writer.uuid()) || extent.phase.needsRecovery(),
           extent,
           "must be recovering if its writer has no lease");
     }

@@ -4,7 +4,8 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Lease;
 
-/// The rules of leases: a volume has at most one, and gets it only when all its extents are closed.
+/// The rules of leases: a volume has at most one, and gets it only when its extents are closed or
+/// lost.
 final class Leases {
   private final Tables tables;
 
@@ -26,7 +27,7 @@ final class Leases {
           Code.LEASE_LOST, row + " has been attached or rolled back meanwhile; attach it again");
     }
     requireUnused(row);
-    if (!row.active.isEmpty()) {
+    if (tables.rows(row.active).stream().anyMatch(extent -> extent.phase != Extent.Phase.LOST)) {
       throw new ClusterException(
           Code.BUSY, row + " is being recovered after its last gateway; try again in a moment");
     }
@@ -82,7 +83,7 @@ final class Leases {
   /// A recovery that has begun goes on.
   private void abandon(ExtentRow extent) {
     var writer = extent.writer;
-    if (writer == null || extent.phase == Extent.Phase.RECOVERING) {
+    if (writer == null || extent.phase.needsRecovery()) {
       return;
     }
     if (writer.unborn.values().remove(extent)) {

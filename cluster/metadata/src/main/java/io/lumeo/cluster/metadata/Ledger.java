@@ -170,7 +170,7 @@ final class Ledger {
     }
     switch (extent.phase) {
       case OPEN -> open.count(extent.pid, sign);
-      case RECOVERING -> recovering.count(extent.pid, sign);
+      case RECOVERING, LOST -> recovering.count(extent.pid, sign);
       case CLOSED -> {}
     }
   }

@@ -54,7 +54,11 @@ final class Views {
 
   Slot slot(VolumeRow row, int index) {
     var extent = row.slots[index];
-    var current = tables.current(extent).stream().map(Views::replica).toList();
+    // Those of a lost extent may differ when they come back, until it has been recovered.
+    var current =
+        extent.phase == Extent.Phase.LOST
+            ? List.<Replica>of()
+            : tables.current(extent).stream().map(Views::replica).toList();
     return new Slot(index, extent.pid, extent.generation, row.cow.get(index), current);
   }
 

@@ -113,7 +113,7 @@ class PlacementTest {
   }
 
   @Test
-  void aRebalanceSpreadsReplicasThatShareAZoneThoughAllAreEven() {
+  void replicasThatShareAZoneAreSpreadThoughAllAreEven() {
     var cluster = new ModelCluster(TINY);
     cluster.addNode("a", "a", "east", 1000);
     cluster.addNode("b", "b", "east", 1000);
@@ -122,13 +122,14 @@ class PlacementTest {
     cluster.addNode("c", "c", "west", 1000);
     cluster.settle();
 
-    var move = cluster.state.nextMove().orElseThrow();
+    var move =
+        cluster.state.spread(cluster.state.crowdedExtents(0, 10).pids().getFirst()).orElseThrow();
     assertEquals("c", move.to());
     cluster.copy(move.pids().getFirst(), move.to());
     cluster.drop(move.pids().getFirst(), move.from());
     cluster.settle();
 
-    assertEquals(Optional.empty(), cluster.state.nextMove());
+    assertEquals(new Crowded(List.of(), 0), cluster.state.crowdedExtents(0, 10));
   }
 
   @Test

@@ -6,6 +6,7 @@ import static io.lumeo.cluster.metadata.ModelCluster.options;
 
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Slot;
 import io.lumeo.cluster.protocol.VolumeChange;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -77,6 +78,7 @@ final class RandomCommands {
       case 10, 11, 12 -> ofReplicas();
       case 13, 14 -> ofRecovery();
       case 15 -> new Command.Batch(List.of(fresh(), fresh()));
+      case 16 -> rarely() ? salvage() : ofLeaseHolder();
       default -> ofLeaseHolder();
     };
   }
@@ -128,12 +130,25 @@ final class RandomCommands {
     };
   }
 
+  private Command salvage() {
+    var volume = volume();
+    var pids =
+        state.slots(volume, 0, 100).stream()
+            .map(Slot::pid)
+            .filter(_ -> random.nextBoolean())
+            .toList();
+    return new Command.Salvage(volume, pids, random.nextBoolean());
+  }
+
   private Command ofRecovery() {
     var recovering = state.recoveringExtents(0, 100);
     if (recovering.isEmpty()) {
       return ofLeaseHolder();
     }
     var extent = pick(recovering);
+    if (rarely()) {
+      return new Command.MarkLost(extent.pid(), extent.version());
+    }
     return extent.pending() == 0
         ? new Command.BeginRecovery(recovering.stream().map(Extent::pid).toList())
         : new Command.CommitRecovery(

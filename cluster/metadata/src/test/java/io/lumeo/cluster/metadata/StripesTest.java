@@ -34,7 +34,7 @@ class StripesTest {
   }
 
   @Test
-  void neitherRepairNorARebalanceBringsTwoFragmentsToOneMachine() {
+  void neitherRepairNorSpreadingBringsTwoFragmentsToOneMachine() {
     var cluster = ModelCluster.of(TINY, 3, 10);
     seal(cluster, "v");
     var fragments = code(cluster, "v", 2, 1);
@@ -44,7 +44,9 @@ class StripesTest {
 
     assertThat(cluster.state.placeReplica(first, Set.of())).isInstanceOf(Target.None.class);
     cluster.refuse(Code.STALE, new Command.AddReplica(first, "twin"));
-    assertThat(cluster.state.nextMove().orElseThrow().pids()).containsExactly(fragments.getLast());
+    assertThat(cluster.state.spread(first)).isEmpty();
+    assertThat(cluster.state.crowdedExtents(0, 100).pids()).containsExactly(fragments.getLast());
+    assertThat(cluster.state.spread(fragments.getLast()).orElseThrow().to()).isEqualTo("twin");
   }
 
   @Test

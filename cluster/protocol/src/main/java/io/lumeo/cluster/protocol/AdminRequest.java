@@ -42,6 +42,20 @@ public sealed interface AdminRequest<R extends Record> extends Request<R> {
       long costBytes,
       List<String> located) {}
 
+  /// The first 10,000 extents of a volume that cannot be read, because no replica is to be had.
+  record ListUnreadable(String volume) implements AdminRequest<Extents> {}
+
+  /// Lets a volume that is not in use go on without some of those. Whoever sends it vouches that
+  /// their datanodes, if they are down, are stopped and not just cut off from the masters. Refused
+  /// if one of the extents has a replica again.
+  ///
+  /// @param pids at most [#MOST_PIDS]
+  /// @param discard whether they read as zeroes from now on; if not, they fail until a replica is
+  ///   back
+  record Salvage(String volume, List<Long> pids, boolean discard) implements AdminRequest<Done> {
+    public static final int MOST_PIDS = 1000;
+  }
+
   /// What a volume costs and why, and what a snapshot, a clone, a deletion or a lost disk would
   /// change.
   record Explain(String volume) implements AdminRequest<Explanation> {}

@@ -62,6 +62,8 @@ public record ClusterStatus(
   /// @param unavailable extents with none
   /// @param mendedReplicas damaged replicas that this leader has mended
   /// @param waiting why repair, decommission or rebalance wait, if they do
+  /// @param unreadableVolumes the names of the first that have an unavailable extent, for people
+  /// @param overdueDatanodes those whose maintenance has lasted too long
   public record Healing(
       int extents,
       int degraded,
@@ -71,7 +73,9 @@ public record ClusterStatus(
       boolean rebalancing,
       long bytesPerSecond,
       List<Copy> copies,
-      List<Wait> waiting) {}
+      List<Wait> waiting,
+      List<String> unreadableVolumes,
+      List<String> overdueDatanodes) {}
 
   public record Copy(
       long pid, String target, String purpose, long copiedBytes, long remainingBytes) {}

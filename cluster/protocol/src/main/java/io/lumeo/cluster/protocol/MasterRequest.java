@@ -12,8 +12,8 @@ public sealed interface MasterRequest<R extends Record> extends Request<R> {
   /// @param masters their addresses
   record Members(List<String> masters) {}
 
-  /// A gateway's heartbeat, which renews its leases. Answered only by a master that has confirmed,
-  /// after the request arrived, that it leads.
+  /// A gateway's heartbeat, which renews its leases. They are renewed only by a master that has
+  /// confirmed, after the request arrived, that it leads.
   record Renew(GatewayStatus status, List<Lease> leases) implements MasterRequest<Renewed> {}
 
   /// What a gateway tells of itself.
@@ -70,6 +70,15 @@ public sealed interface MasterRequest<R extends Record> extends Request<R> {
   ///   of in its table. If the extent is open in a later one, this is a repeat, and gets that one.
   record Open(Lease lease, int slot, long seenGeneration, List<String> failed)
       implements MasterRequest<Slot> {}
+
+  /// Has the extent of a slot moved from datanodes that are full to others with room, if there are
+  /// any. Fails with `BUSY` while that goes on. Whatever came of it, the gateway then opens the
+  /// extent again and sends its unflushed changes.
+  ///
+  /// @param seenGeneration as for [Open]
+  /// @param full the current replicas, none of which had space for a change
+  record MakeRoom(Lease lease, int slot, long seenGeneration, List<String> full)
+      implements MasterRequest<Done> {}
 
   /// Closes extents whose changes every current replica has flushed. One that is in another
   /// generation by now is left as it is. The gateway writes no more in these generations.
