@@ -3,6 +3,7 @@ import org.jspecify.annotations.NullMarked;
 /// The REST API that the nodes of a cluster serve on their ports.
 @NullMarked
 module io.lumeo.cluster.api {
+  requires transitive io.lumeo.cluster.files;
   requires transitive io.lumeo.cluster.network;
   requires jdk.jfr;
   requires static transitive org.jspecify;

@@ -3,6 +3,7 @@ import org.jspecify.annotations.NullMarked;
 /// A cluster through the storage model.
 @NullMarked
 module io.lumeo.cluster.driver {
+  requires transitive io.lumeo.cluster.files;
   requires transitive io.lumeo.cluster.network;
   requires io.lumeo.cluster.gateway;
   requires io.lumeo.nbd;

@@ -1,5 +1,6 @@
 package io.lumeo.cli;
 
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
@@ -85,6 +86,9 @@ class HostConsentTest {
     var commands = new CommandTree(folder);
     var known = new TreeSet<>(ASKING);
     known.addAll(commands.ofPools("--yes", "--dir"));
+    // They need a cluster: ClientCommandsTest sees them ask.
+    Stream.of("upload", "download", "delete", "restore", "rule")
+        .forEach(verb -> known.add("client " + verb));
     known.add("cluster remove"); // needs a cluster: ClusterCommandsTest sees it ask
     known.add("cluster revoke"); // the same
     known.add("cluster salvage"); // the same

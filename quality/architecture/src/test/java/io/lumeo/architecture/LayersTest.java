@@ -92,7 +92,7 @@ class LayersTest {
                       "block")),
               entry("cluster.network", Set.of("cluster.protocol", "storage", "block")),
               entry(
-                  "cluster.api", Set.of("cluster.network", "cluster.protocol", "storage", "block")),
+                  "cluster.api", Set.of("cluster.files", "cluster.network", "cluster.protocol", "storage", "block")),
               entry(
                   "cluster.consensus",
                   Set.of("cluster.network", "cluster.protocol", "storage", "block")),
@@ -113,7 +113,7 @@ class LayersTest {
                       "block")),
               entry(
                   "cluster.driver",
-                  Set.of(
+                  Set.of("cluster.files", 
                       "cluster.gateway",
                       "cluster.network",
                       "nbd",
@@ -168,7 +168,7 @@ class LayersTest {
                       "storage")),
               entry(
                   "cli.cluster",
-                  Set.of(
+                  Set.of("cluster.files", 
                       "agent",
                       "cli",
                       "cli.storage",

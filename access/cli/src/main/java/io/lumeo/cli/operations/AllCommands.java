@@ -4,6 +4,7 @@ import io.lumeo.agent.Monitoring;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.StopSignal;
+import io.lumeo.cli.cluster.ClientCommands;
 import io.lumeo.cli.cluster.ClusterCommands;
 import io.lumeo.cli.cluster.UpgradeCommand;
 import io.lumeo.cli.lvm.LvmCommands;
@@ -32,6 +33,7 @@ public final class AllCommands {
             StorageCommands.entries(storage),
             PoolVerbs.entries(storage, new LocalPoolAudit(environment, console), console),
             ClusterCommands.entries(session, console),
+            ClientCommands.entries(session, console, stop),
             List.of(UpgradeCommand.entry(session, console, stop), LvmCommands.entry(storage)),
             operations(session, monitoring))
         .flatMap(List::stream)

@@ -1,5 +1,8 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.protocol.ClusterException;
+import java.io.IOException;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
@@ -189,6 +192,29 @@ public final class ClusterAdministration {
   /// An upgrade to the version of this program, which has not begun.
   public RollingUpgrade upgrade(RollingUpgrade.Settings settings) {
     return new RollingUpgrade(masters, settings);
+  }
+
+  /// Work with the files of a cluster.
+  @FunctionalInterface
+  public interface FileWork<T> {
+    T with(ClusterFiles files) throws IOException, StorageFailure;
+  }
+
+  /// Does work with the files, talking to the datanodes directly.
+  ///
+  /// @param what is done, for the message of a failure: `upload a.txt`
+  /// @throws IOException only what the work met outside the cluster
+  public <T> T withFiles(String what, FileWork<T> work) throws StorageFailure, IOException {
+    try (var files = masters.with(what, ClusterFiles::open)) {
+      return work.with(files);
+    } catch (ClusterException e) {
+      throw ClusterFailures.of(what, e);
+    }
+  }
+
+  /// A failure of the files in the terms of the storage model.
+  public static StorageFailure failure(String what, IOException cause) {
+    return ClusterFailures.of(what, cause);
   }
 
   private void requireDatanode(String node) throws StorageFailure {

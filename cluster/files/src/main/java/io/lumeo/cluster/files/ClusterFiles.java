@@ -36,6 +36,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -319,12 +320,12 @@ public final class ClusterFiles implements FileStore, Closeable {
 
   /// Collects garbage now, and compacts the segments that no gateway is compacting.
   ///
-  /// @param progress is told how many segments are compacted
-  public FileTotals collect(LongConsumer progress) throws IOException {
+  /// @param progress is told how many segments are compacted, and of how many
+  public FileTotals collect(BiConsumer<Long, Long> progress) throws IOException {
     calls.call(client::release);
-    ask(new FileRequest.Collect());
+    long sparse = ask(new FileRequest.Collect()).sparseSegments();
     for (long done = 1; calls.call(client::compactOne); done++) {
-      progress.accept(done);
+      progress.accept(done, sparse);
     }
     return ask(new FileRequest.Collect());
   }

@@ -1,5 +1,11 @@
 package io.lumeo.cluster.files;
 
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.security.DigestInputStream;
 import io.lumeo.cluster.protocol.Upload;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -7,8 +13,43 @@ import java.util.HexFormat;
 import java.util.List;
 
 /// Etags as S3 has them. MD5 names content here; it protects nothing.
-final class Etags {
+public final class Etags {
   private Etags() {}
+
+  /// That of a file or part with these bytes; reads them to their end.
+  public static String of(InputStream bytes) throws IOException {
+    var digest = digest();
+    new DigestInputStream(bytes, digest).transferTo(OutputStream.nullOutputStream());
+    return of(digest);
+  }
+
+  /// The same bytes, but their end fails with `INVALID` unless they have this etag.
+  public static InputStream expecting(String etag, InputStream bytes) {
+    return new DigestInputStream(bytes, digest()) {
+      private boolean proved;
+
+      @Override
+      public int read() throws IOException {
+        return checked(super.read());
+      }
+
+      @Override
+      public int read(byte[] target, int offset, int length) throws IOException {
+        return checked(super.read(target, offset, length));
+      }
+
+      private int checked(int result) throws ClusterException {
+        if (result < 0 && !proved) {
+          if (!of(digest).equalsIgnoreCase(etag)) {
+            throw new ClusterException(
+                Code.INVALID, "the bytes that arrived do not have the MD5 given; send them again");
+          }
+          proved = true;
+        }
+        return result;
+      }
+    };
+  }
 
   static MessageDigest digest() {
     try {

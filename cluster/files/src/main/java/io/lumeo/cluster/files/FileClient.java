@@ -71,11 +71,7 @@ public final class FileClient {
       rules = around.ask(new FileRequest.ListRules());
       rulesNanos = now;
     }
-    return rules.thenApply(all ->
-        all.rules().reversed().stream()
-            .filter(rule -> path.startsWith(rule.prefix()))
-            .findFirst()
-            .orElseThrow());
+    return rules.thenApply(all -> FolderRule.of(path, all.rules()));
   }
 
   public Draft draft() {

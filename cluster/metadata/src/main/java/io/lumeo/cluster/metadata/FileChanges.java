@@ -168,7 +168,7 @@ final class FileChanges {
     require(change.precondition(), path);
     var rule = files.rule(path);
     var row = files.current.get(path);
-    var keep = Retention.ofDeleted(rule);
+    var keep = rule.keepDeleted();
     if (row == null && rule.keepVersions().isZero()) {
       return 0;
     }

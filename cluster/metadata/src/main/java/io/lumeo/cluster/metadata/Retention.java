@@ -35,15 +35,11 @@ final class Retention {
     for (var row : rows) {
       boolean isLatest = row.equals(latest);
       long ageMillis = now.toEpochMilli() - (isLatest ? row.modifiedMillis : row.replacedMillis);
-      var keep = row.deleted && !row.marker ? ofDeleted(rule) : rule.keepVersions();
+      var keep = row.deleted && !row.marker ? rule.keepDeleted() : rule.keepVersions();
       if (ageMillis >= keep.toMillis() && (!isLatest || expired.size() == rows.size() - 1)) {
         expired.add(row);
       }
     }
     return expired;
-  }
-
-  static Duration ofDeleted(FolderRule rule) {
-    return Collections.max(List.of(rule.keepTrash(), rule.keepVersions()));
   }
 }

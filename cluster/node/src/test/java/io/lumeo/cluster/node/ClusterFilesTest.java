@@ -134,7 +134,7 @@ class ClusterFilesTest {
     var before = segmentOf(file);
 
     assertThat(files.delete("gc/junk", Precondition.NONE)).isEmpty();
-    files.collect(_ -> {});
+    files.collect((_, _) -> {});
 
     assertThat(segmentOf(file)).isNotEqualTo(before);
     var volume = List.of(Segment.volume(before));

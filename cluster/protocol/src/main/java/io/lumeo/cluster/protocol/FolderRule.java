@@ -1,5 +1,6 @@
 package io.lumeo.cluster.protocol;
 
+import java.util.List;
 import java.time.Duration;
 
 /// How the files whose paths begin with `prefix` are kept. The longest prefix decides.
@@ -15,4 +16,19 @@ public record FolderRule(
   /// Holds where no other rule does.
   public static final FolderRule DEFAULT =
       new FolderRule("", Duration.ZERO, Duration.ofDays(1), Redundancy.DEFAULT);
+
+  /// The rule for a path.
+  ///
+  /// @param rules ascending by prefix
+  public static FolderRule of(String path, List<FolderRule> rules) {
+    return rules.reversed().stream()
+        .filter(rule -> path.startsWith(rule.prefix))
+        .findFirst()
+        .orElse(DEFAULT);
+  }
+
+  /// How long the last version of a deleted file is kept.
+  public Duration keepDeleted() {
+    return keepTrash.compareTo(keepVersions) > 0 ? keepTrash : keepVersions;
+  }
 }

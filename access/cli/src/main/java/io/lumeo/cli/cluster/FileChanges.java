@@ -1,0 +1,120 @@
+package io.lumeo.cli.cluster;
+
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.Upload;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import io.lumeo.cli.Console;
+import io.lumeo.storage.Words;
+
+/// The changes of `lumeo client`. Each first asks, if it would lose something.
+///
+/// @param yes whether that was agreed to beforehand
+record FileChanges(FileStore files, Console console, boolean yes) {
+  /// A change that needs no further question.
+  interface Agreed {
+    Outcome make() throws IOException;
+  }
+
+  /// A sentence for people, and a result for programs.
+  record Outcome(String sentence, Record result) {}
+
+  /// What keeps an upload to this path from replacing more than was agreed to.
+  Precondition mayReplace(String path) throws IOException {
+    if (yes || !FolderRule.of(path, files.rules()).keepVersions().isZero()) {
+      return Precondition.NONE;
+    }
+    var old = files.head(path).filter(file -> !file.deleteMarker()).orElse(null);
+    if (old == null) {
+      return new Precondition.Absent();
+    }
+    console.requireConsent(false, FileText.of(old) + " will be replaced for good");
+    return new Precondition.HasEtag(old.etag());
+  }
+
+  Agreed delete(String name, boolean now) throws IOException {
+    var file = now ? FileNames.version(files, name) : FileNames.file(files, name);
+    if (now || !file.latest()) {
+      return purge(file, FileNames.isId(name) ? List.of(file) : versions(file.path()));
+    }
+    var keep = FolderRule.of(file.path(), files.rules()).keepDeleted();
+    if (keep.isZero()) {
+      console.requireConsent(yes, FileText.of(file) + " will be lost: its folder has no trash");
+    }
+    return () -> {
+      var _ = files.delete(file.path(), new Precondition.HasEtag(file.etag()));
+      var how = keep.isZero() ? " for good" : "; the trash keeps it " + FileText.time(keep);
+      return new Outcome("deleted " + FileText.of(file) + how, file);
+    };
+  }
+
+  /// The oldest first, so that none becomes the latest on the way.
+  private Agreed purge(FileVersion named, List<FileVersion> versions) throws IOException {
+    long count = versions.stream().filter(version -> !version.deleteMarker()).count();
+    var what = "%s of %s".formatted(FileText.count(count, "version"), named.path());
+    console.requireConsent(yes, what + " will be lost");
+    return () -> {
+      for (var version : versions.reversed()) {
+        files.purge(version.id());
+      }
+      return new Outcome("deleted " + what + " for good", named);
+    };
+  }
+
+  private List<FileVersion> versions(String path) throws IOException {
+    var found = new ArrayList<FileVersion>();
+    for (var query = FileQuery.of(FileQuery.Scope.VERSIONS, path, ""); query != null; ) {
+      var page = files.list(query);
+      page.files().stream().filter(file -> file.path().equals(path)).forEach(found::add);
+      query = page.next() != null && page.next().after().equals(path) ? page.next() : null;
+    }
+    return found;
+  }
+
+  Agreed restore(String name) throws IOException {
+    var named = FileNames.version(files, name);
+    if (named.deleteMarker() || named.latest()) {
+      return () -> restored(files.restore(named.path()));
+    }
+    var precondition = mayReplace(named.path());
+    return () -> restored(files.copy(named.id(), named.path(), null, precondition));
+  }
+
+  private static Outcome restored(FileVersion file) {
+    return new Outcome("restored " + FileText.of(file), file);
+  }
+
+  Agreed abort(long id) throws IOException {
+    var upload = files.upload(id).orElseThrow(() -> Upload.notFound(id));
+    return () -> {
+      files.abortUpload(id);
+      return new Outcome("aborted the upload of " + upload.path(), upload);
+    };
+  }
+
+  Agreed rule(RuleOptions options) throws IOException {
+    var prefix = options.prefix();
+    var rules = files.rules();
+    var old = FolderRule.of(prefix, rules);
+    var others = rules.stream().filter(rule -> !rule.prefix().equals(prefix)).toList();
+    var rule = options.remove ? FolderRule.of(prefix, others) : options.applyTo(old);
+    if (rule.keepVersions().compareTo(old.keepVersions()) < 0
+        || rule.keepDeleted().compareTo(old.keepDeleted()) < 0) {
+      console.requireConsent(
+          yes, "old versions and deleted files in /" + prefix + " will be lost sooner");
+    }
+    return () -> {
+      if (options.remove) {
+        files.removeRule(prefix);
+      } else {
+        files.setRule(rule);
+      }
+      return new Outcome("/" + prefix + ": " + FileText.of(rule), rule);
+    };
+  }
+}

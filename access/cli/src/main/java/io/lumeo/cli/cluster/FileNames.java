@@ -1,0 +1,66 @@
+package io.lumeo.cli.cluster;
+
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.FileVersion;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import io.lumeo.block.StorageException;
+
+/// How people name the files of a cluster: by id, or by a path that may begin with `/`.
+final class FileNames {
+  private FileNames() {}
+
+  static boolean isId(String name) {
+    return name.matches("\\d{1,18}");
+  }
+
+  static String path(String name) {
+    return name.startsWith("/") ? name.substring(1) : name;
+  }
+
+  /// A version that has bytes.
+  static FileVersion file(FileStore files, String name) throws IOException {
+    var found = version(files, name);
+    if (found.deleteMarker()) {
+      throw new ClusterException(
+          Code.NOT_FOUND, "it is deleted; 'lumeo client restore' brings it back from the trash");
+    }
+    return found;
+  }
+
+  /// A version or delete marker.
+  static FileVersion version(FileStore files, String name) throws IOException {
+    if (isId(name)) {
+      long id = Long.parseLong(name);
+      return files.version(id).orElseThrow(() -> FileVersion.notFound(id));
+    }
+    return files
+        .head(path(name))
+        .orElseThrow(
+            () ->
+                new ClusterException(
+                    Code.NOT_FOUND, "there is no such file; 'lumeo client list' shows what is"));
+  }
+
+  /// The path that an upload gets.
+  static String target(Path source, String given) {
+    var path = path(given);
+    return path.isEmpty() || path.endsWith("/") ? path + source.getFileName() : path;
+  }
+
+  /// Where a download goes. Others chose the file's path, so only a plain last name is taken of it.
+  static Path local(FileVersion file, Path target) throws StorageException {
+    if (!Files.isDirectory(target)) {
+      return target;
+    }
+    var name = file.path().substring(file.path().lastIndexOf('/') + 1);
+    if (name.isEmpty() || name.equals(".") || name.equals("..")) {
+      throw new StorageException.InvalidArgument(
+          "file %s has no name that a file here can have; give one".formatted(file.path()));
+    }
+    return target.resolve(name);
+  }
+}

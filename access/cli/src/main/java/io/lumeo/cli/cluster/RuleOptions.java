@@ -1,0 +1,104 @@
+package io.lumeo.cli.cluster;
+
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Redundancy;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.DurationOption;
+import io.lumeo.cli.Size;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// The options of `lumeo client rule`.
+final class RuleOptions extends ClusterOptions {
+  /// A span of time, or `forever`.
+  static final class Keep implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      return text.equals("forever") ? FolderRule.FOREVER : new DurationOption().convert(text);
+    }
+  }
+
+  @Parameters(paramLabel = "FOLDER", description = "How paths begin, as logs/; / for all files.")
+  String folder = "";
+
+  @Option(
+      names = "--keep-versions",
+      paramLabel = "TIME",
+      converter = Keep.class,
+      description = "How long a version is kept after it is replaced: 0s, 30d, forever.")
+  @Nullable Duration keepVersions;
+
+  @Option(
+      names = "--keep-trash",
+      paramLabel = "TIME",
+      converter = Keep.class,
+      description = "How long a deleted file can be restored.")
+  @Nullable Duration keepTrash;
+
+  @Option(names = "--replicas", paramLabel = "N", description = "1 to 3.")
+  @Nullable Integer replicas;
+
+  @Option(
+      names = "--coding",
+      paramLabel = "K+M",
+      description = "Replace the replicas by K data and M parity fragments, as 6+3; or none.")
+  @Nullable String coding;
+
+  @Option(
+      names = "--coding-after",
+      paramLabel = "TIME",
+      description = "How long a full segment stays replicated (at first: 0s).")
+  @Nullable Duration codingAfter;
+
+  @Option(
+      names = "--coding-min-size",
+      paramLabel = "SIZE",
+      description = "Smaller files stay replicated (at first: 0).")
+  @Nullable Size codingMinSize;
+
+  @Option(names = "--remove", description = "Let the rule of the folder above hold again.")
+  boolean remove;
+
+  String prefix() {
+    return FileNames.path(folder);
+  }
+
+  /// For the audit record.
+  String what() {
+    return (remove ? "remove the rule of /" : "set the rule of /") + prefix();
+  }
+
+  FolderRule applyTo(FolderRule old) throws StorageException {
+    var redundancy =
+        new Redundancy(
+            Objects.requireNonNullElse(replicas, old.redundancy().replicas()),
+            coding(old.redundancy().coding()));
+    return new FolderRule(
+        prefix(),
+        Objects.requireNonNullElse(keepVersions, old.keepVersions()),
+        Objects.requireNonNullElse(keepTrash, old.keepTrash()),
+        redundancy);
+  }
+
+  private Redundancy.@Nullable Coding coding(Redundancy.@Nullable Coding old)
+      throws StorageException {
+    var shape = coding == null && old != null ? old.data() + "+" + old.parity() : coding;
+    if ((shape == null || shape.equals("none")) && codingAfter == null && codingMinSize == null) {
+      return null;
+    }
+    if (shape == null || !shape.matches("\\d{1,3}\\+\\d{1,3}")) {
+      throw new StorageException.InvalidArgument(
+          "coding needs numbers of data and parity fragments; give them as --coding 6+3");
+    }
+    var rest = Objects.requireNonNullElse(old, new Redundancy.Coding(0, 0, Duration.ZERO, 0));
+    return new Redundancy.Coding(
+        Integer.parseInt(shape.substring(0, shape.indexOf('+'))),
+        Integer.parseInt(shape.substring(shape.indexOf('+') + 1)),
+        Objects.requireNonNullElse(codingAfter, rest.after()),
+        codingMinSize == null ? rest.minFileBytes() : codingMinSize.bytes());
+  }
+}

@@ -1,0 +1,129 @@
+package io.lumeo.server;
+
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.network.AdminClient;
+import java.io.ByteArrayInputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cli.ExitCode;
+
+/// The commands of `lumeo client` on a real cluster.
+class ClientCommandsTest {
+  @TempDir static Path folder;
+  private static ClusterFixture cluster;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = ClusterFixture.start(folder, 1, 2);
+    cluster.lumeo("client rule / --replicas 2");
+    Files.writeString(folder.resolve("one"), "one");
+    Files.writeString(folder.resolve("two"), "two");
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    cluster.close();
+  }
+
+  @Test
+  void aFileComesBackAsItWentAndFromTheTrash() throws Exception {
+    var id = cluster.lumeo("client upload DIR/one docs/ --meta owner=ann").strip();
+
+    assertThat(cluster.lumeo("client list")).containsPattern("folder .* docs/\n");
+    assertThat(cluster.lumeo("client list docs/ -o wide"))
+        .containsPattern(id + " +file +3 B .* docs/one .*owner=ann");
+    assertThat(cluster.lumeo("client delete " + id)).contains("the trash keeps it 1d");
+    assertThat(cluster.refused(ExitCode.NOT_FOUND, "client download docs/one -")).contains("trash");
+    assertThat(cluster.lumeo("client list docs/ --trash")).containsPattern(id + " +deleted");
+    cluster.lumeo("client restore docs/one");
+    cluster.lumeo("client download " + id + " DIR/back");
+
+    assertThat(folder.resolve("back")).hasContent("one");
+    assertThat(cluster.lumeo("client status")).containsPattern("files: +[1-9]");
+    assertThat(cluster.lumeo("audit list")).contains("file.delete", "file.restore");
+  }
+
+  @Test
+  void whatLosesSomethingAsks() throws Exception {
+    cluster.lumeo("client rule asks/ --keep-versions 1h");
+    var first = cluster.lumeo("client upload DIR/one asks/f").strip();
+    cluster.lumeo("client upload DIR/two asks/f");
+    asks("client rule asks/ --remove");
+    asks("client delete " + first);
+    asks("client delete asks/f --now");
+    asks("client download asks/f DIR/one");
+    cluster.lumeo("client restore " + first);
+    assertThat(cluster.lumeo("client download asks/f -")).isEqualTo("one");
+
+    cluster.lumeo("client rule asks/ --keep-versions 0s --keep-trash 0s --yes");
+    asks("client upload DIR/two asks/f");
+    asks("client delete asks/f");
+
+    cluster.lumeo("client delete asks/f --now --yes");
+    assertThat(cluster.lumeo("client list asks/ --versions")).hasLineCount(1);
+  }
+
+  @Test
+  void aResumedUploadEndsRightWhateverItsPartsHeld() throws Exception {
+    try (var admin = AdminClient.open(cluster.nodes().credentials());
+        var files = ClusterFiles.open(admin)) {
+      for (var name : List.of("one", "two")) {
+        long upload = files.beginUpload("resumed/" + name, Map.of()).id();
+        files.putPart(upload, 1, new ByteArrayInputStream("one".getBytes(UTF_8)), () -> "");
+      }
+      assertThat(cluster.lumeo("client list resumed/ --uploads --limit 1"))
+          .contains("upload", "--after resumed/one")
+          .doesNotContain("resumed/two");
+
+      cluster.lumeo("client upload DIR/one resumed/ --resumable");
+      cluster.lumeo("client upload DIR/two resumed/ --resumable");
+
+      assertThat(cluster.lumeo("client download resumed/one -")).isEqualTo("one");
+      assertThat(cluster.lumeo("client download resumed/two -")).isEqualTo("two");
+      assertThat(files.uploads("resumed/", "", 0, 1)).isEmpty();
+    }
+  }
+
+  @Test
+  void verifyReadsTheReplicaThatADownloadDoesNotNeed() throws Exception {
+    cluster.lumeo("client upload DIR/one verified");
+    await().untilAsserted(() -> assertThat(cluster.lumeo("client verify verified")).contains("sound"));
+
+    cluster.nodes().stop("datanode-2");
+    try {
+      var outcome = cluster.run("client verify verified");
+      assertThat(outcome.exitCode()).isEqualTo(ExitCode.UNREACHABLE.code());
+      assertThat(outcome.output()).containsPattern("datanode-2 +no answer|only 1 of 2");
+      assertThat(cluster.lumeo("client download verified -")).isEqualTo("one");
+    } finally {
+      cluster.nodes().start("datanode-2");
+    }
+  }
+
+  @Test
+  void aPathCannotLeadADownloadOutOfItsFolder() throws Exception {
+    var inner = Files.createDirectory(folder.resolve("inner"));
+    cluster.lumeo("client upload DIR/two ../escaped");
+    cluster.lumeo("client upload DIR/two up/..");
+
+    cluster.lumeo("client download ../escaped DIR/inner");
+    assertThat(cluster.refused(ExitCode.USAGE, "client download up/.. DIR/inner")).contains("name");
+
+    assertThat(inner.resolve("escaped")).exists();
+    assertThat(folder.resolve("escaped")).doesNotExist();
+  }
+
+  private static void asks(String command) {
+    assertThat(cluster.refused(ExitCode.USAGE, command)).contains("say --yes");
+  }
+}
