@@ -1,8 +1,11 @@
 package io.lumeo.cluster.api;
 
+import java.util.stream.Collectors;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Peer;
 import java.io.InputStream;
+import java.net.URLEncoder;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -53,6 +56,20 @@ public final class ApiRequest {
   /// short, or stalls for a minute, fails.
   public InputStream body() {
     return body;
+  }
+
+  /// The path and the query, percent-encoded, to send the client elsewhere with.
+  String target() {
+    var path = head.segments().stream().map(ApiRequest::encoded).collect(Collectors.joining("/"));
+    var query =
+        head.query().entrySet().stream()
+            .map(each -> encoded(each.getKey()) + "=" + encoded(each.getValue()))
+            .collect(Collectors.joining("&"));
+    return "/" + path + (query.isEmpty() ? "" : "?" + query);
+  }
+
+  private static String encoded(String text) {
+    return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 
   static long number(String name, String text, long least, long most) throws ClusterException {

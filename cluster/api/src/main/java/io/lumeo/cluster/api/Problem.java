@@ -32,11 +32,14 @@ record Problem(String title, int status, String detail) {
   static String reason(int status) {
     return switch (status) {
       case 200 -> "OK";
+      case 206 -> "Partial Content";
+      case 307 -> "Temporary Redirect";
       case 400 -> "Bad Request";
       case 403 -> "Forbidden";
       case 404 -> "Not Found";
       case 405 -> "Method Not Allowed";
       case 409 -> "Conflict";
+      case 416 -> "Range Not Satisfiable";
       case 422 -> "Unprocessable Content";
       case 500 -> "Internal Server Error";
       case 503 -> "Service Unavailable";

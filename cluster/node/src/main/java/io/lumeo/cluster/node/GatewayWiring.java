@@ -1,6 +1,7 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.api.FileBodyRoutes;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.files.FileClient;
 import io.lumeo.cluster.gateway.Gateway;
@@ -54,9 +55,9 @@ final class GatewayWiring implements NodeReport {
       CertificateUpkeep.start(loop, network, credentials, configuration.masters());
     });
     node.atStop(gateway::stop);
-    node.own(new ClusterFiles(fileClient));
+    var files = node.own(new ClusterFiles(fileClient));
     var nbd = node.own(serve(gateway, role));
-    node.listen(loop, credentials, gateway, new GatewayWiring(network, nbd), List.of());
+    node.listen(loop, credentials, gateway, new GatewayWiring(network, nbd), FileBodyRoutes.of(files));
   }
 
   static String uri(Path socket, String volume) {

@@ -3,6 +3,7 @@ package io.lumeo.cluster.node;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.api.ClusterCalls;
 import io.lumeo.cluster.api.ErasureRoutes;
+import io.lumeo.cluster.api.FileRoutes;
 import io.lumeo.cluster.api.NodeRoutes;
 import io.lumeo.cluster.api.Route;
 import io.lumeo.cluster.master.Master;
@@ -87,6 +88,7 @@ final class MasterWiring implements NodeReport {
     var routes = new ArrayList<Route>();
     routes.addAll(new NodeRoutes(calls).routes());
     routes.addAll(new ErasureRoutes(calls).routes());
+    routes.addAll(new FileRoutes(calls).routes());
     return routes;
   }
 

@@ -1,0 +1,164 @@
+package io.lumeo.cluster.api;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FileTotals;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.storage.Records;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import java.util.concurrent.ThreadLocalRandom;
+
+/// What any master answers about files. Requests with their bytes it redirects to a gateway, which
+/// has the [FileBodyRoutes].
+public final class FileRoutes {
+  /// A page of files.
+  ///
+  /// @param nextAfter with `nextAfterVersion` what asks for the next page; null after the last
+  record Listing(
+      List<FileVersion> files,
+      List<String> folders,
+      @Nullable String nextAfter,
+      long nextAfterVersion) {}
+
+  private final ClusterCalls calls;
+
+  public FileRoutes(ClusterCalls calls) {
+    this.calls = calls;
+  }
+
+  public List<Route> routes() {
+    var routes = new ArrayList<>(FileBodyRoutes.routes(_ -> this::redirect));
+    routes.add(
+        Route.admin("GET", "/api/v1/files", "A page of files, by path.", Listing.class, this::list)
+            .withQuery("prefix", "How their paths begin.")
+            .withQuery("delimiter", "What ends a folder, as /; without it folders are entered.")
+            .withQuery("scope", "current, versions or trash.")
+            .withQuery("after", "The next_after of the page before.")
+            .withQuery("after_version", "The next_after_version of the page before.")
+            .withQuery("limit", "1 to 1000."));
+    routes.add(
+        Route.admin(
+            "GET", "/api/v1/files/{id}", "A version of a file.", FileVersion.class, this::version));
+    routes.add(
+        Route.admin(
+                "DELETE",
+                "/api/v1/files/{id}",
+                "Deletes a file as its folder's rule says, if this is its latest version.",
+                FileVersion.class,
+                this::delete)
+            .withQuery("purge", "1 removes this version for good, whichever it is."));
+    routes.add(
+        Route.admin(
+            "POST",
+            "/api/v1/files/{id}/restore",
+            "Brings the file of this version back from the trash.",
+            FileVersion.class,
+            this::restore));
+    routes.add(
+        Route.admin(
+            "GET",
+            "/api/v1/stats/files",
+            "The files in figures.",
+            FileTotals.class,
+            _ -> calls.leader(new FileRequest.GetTotals())));
+    routes.add(
+        Route.admin(
+            "POST",
+            "/api/v1/gc/run",
+            "Collects garbage now. Gateways go on to compact the sparse segments.",
+            FileTotals.class,
+            _ -> collect()));
+    return routes;
+  }
+
+  private Listing list(ApiRequest request) throws IOException {
+    var word = request.query("scope").orElse("current");
+    var scope =
+        Stream.of(FileQuery.Scope.values())
+            .filter(each -> Records.word(each).equals(word))
+            .findAny()
+            .orElseThrow(
+                () -> new ClusterException(Code.INVALID, "'scope' is current, versions or trash"));
+    var query =
+        new FileQuery(
+            scope,
+            request.query("prefix").orElse(""),
+            request.query("delimiter").orElse(""),
+            request.query("after").orElse(""),
+            request.number("after_version", 0, Long.MAX_VALUE, 0),
+            (int) request.number("limit", 1, FileQuery.MAX_LIMIT, FileQuery.MAX_LIMIT));
+    var page = calls.leader(new FileRequest.ListFiles(query));
+    var next = page.next();
+    return next == null
+        ? new Listing(page.files(), page.folders(), null, 0)
+        : new Listing(page.files(), page.folders(), next.after(), next.afterVersion());
+  }
+
+  private FileVersion version(ApiRequest request) throws IOException {
+    return version(FileBodyRoutes.id(request));
+  }
+
+  private FileVersion version(long id) throws IOException {
+    var found = calls.leader(new FileRequest.GetVersion(id)).version();
+    if (found == null) {
+      throw FileVersion.notFound(id);
+    }
+    return found;
+  }
+
+  private FileVersion delete(ApiRequest request) throws IOException {
+    var file = version(request);
+    if (request.number("purge", 0, 1, 0) == 1) {
+      change(new FileChange.Purge(file.id()));
+    } else if (file.latest() && !file.deleteMarker()) {
+      change(new FileChange.Delete(file.path(), new Precondition.HasEtag(file.etag())));
+    } else {
+      throw new ClusterException(
+          Code.STALE,
+          "file %d is deleted or replaced already; purge=1 removes it for good".formatted(file.id()));
+    }
+    return file;
+  }
+
+  private FileVersion restore(ApiRequest request) throws IOException {
+    return version(change(new FileChange.Restore(version(request).path())));
+  }
+
+  /// The scan makes the datanodes delete the extents of the segments that have gone.
+  private FileTotals collect() throws IOException {
+    var totals = calls.leader(new FileRequest.Collect());
+    calls.leader(new AdminRequest.Scan());
+    return totals;
+  }
+
+  private long change(FileChange change) throws IOException {
+    long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+    return calls.leader(new FileRequest.Change(id, change)).id();
+  }
+
+  /// 307 keeps the method and the body.
+  private Reply redirect(ApiRequest request) throws IOException {
+    var gateways = calls.status().gateways().stream().filter(ClusterStatus.Gateway::up).toList();
+    if (gateways.isEmpty()) {
+      throw new ClusterException(
+          Code.FAILED,
+          "no gateway runs, and masters carry no bytes; start one, or use 'lumeo client upload'");
+    }
+    var gateway = gateways.get(ThreadLocalRandom.current().nextInt(gateways.size()));
+    var scheme = request.caller().role() == Peer.Role.ANONYMOUS ? "http://" : "https://";
+    return Reply.text("text/plain", "")
+        .withStatus(307)
+        .withHeader("Location", scheme + gateway.address() + request.target());
+  }
+}
