@@ -87,11 +87,11 @@ class ScaleTest {
     return assertInstanceOf(Outcome.Applied.class, state.apply(command));
   }
 
-  private interface Step<T> {
+  interface Step<T> {
     T run() throws IOException;
   }
 
-  private static <T> T timed(String what, Step<T> step) throws IOException {
+  static <T> T timed(String what, Step<T> step) throws IOException {
     var start = processorTime();
     var result = step.run();
     LOG.log(
@@ -103,7 +103,7 @@ class ScaleTest {
     return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
   }
 
-  private static long liveBytes() {
+  static long liveBytes() {
     System.gc();
     return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
   }

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.node;
 
+import java.nio.file.Files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -19,6 +20,9 @@ import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -41,7 +45,14 @@ class ClusterFilesTest {
 
   @BeforeAll
   static void start() throws IOException {
-    cluster = InProcessCluster.start(folder, 1, 3, 0);
+    var own = new ClusterFolder(folder);
+    LocalCluster.create(own, new LocalCluster.Shape(1, 3, 1, LocalCluster.randomLoopback()));
+    for (var name : List.of("master-1", "gateway-1")) {
+      var file = folder.resolve("configs/" + name + ".json");
+      var trust = "{\"api_trusted_addresses\": \"127.0.0.1\",";
+      Files.writeString(file, Files.readString(file).replace("{", trust));
+    }
+    cluster = InProcessCluster.start(LocalCluster.open(own));
     admin = AdminClient.open(cluster.credentials());
     files = ClusterFiles.open(admin);
   }
@@ -153,6 +164,68 @@ class ClusterFilesTest {
 
     assertThat(files.property("keys/a")).isEmpty();
     assertThat(files.properties("keys/")).isEqualTo(Map.of("keys/ab", "2"));
+  }
+
+  @Test
+  void restStoresOnlyWhatIsRightAndReplacesOnlyWhenToldTo() throws IOException {
+    var target = "/files?path=rest/%C3%A9%20%2B&metadata=%7B%22k%22:%22v%22%7D";
+    assertThat(rest("POST", target + "&md5=00", "hello")).startsWith("400");
+    assertThat(files.head("rest/é +")).isEmpty();
+    assertThat(rest("POST", target + "&md5=5d41402abc4b2a76b9719d911017c592", "hello")).startsWith("200");
+    assertThat(rest("POST", target, "other")).startsWith("409");
+    var file = files.head("rest/é +").orElseThrow();
+    assertThat(file.metadata()).isEqualTo(Map.of("k", "v"));
+
+    var own = "/files/" + file.id();
+    assertThat(rest("GET", own + "/content", "")).isEqualTo("200 hello");
+    assertThat(rest("GET", own + "/content", "bytes=1-2")).isEqualTo("206 el");
+    assertThat(rest("GET", own + "/content", "bytes=-9")).isEqualTo("206 hello");
+    assertThat(rest("GET", own + "/content", "bytes=5-")).startsWith("416");
+    assertThat(rest("DELETE", own, "")).startsWith("200");
+    assertThat(rest("DELETE", own, "")).startsWith("409");
+    assertThat(rest("GET", "/files?prefix=rest/&scope=trash", "")).contains("rest/é +");
+    assertThat(rest("POST", own + "/restore", "")).contains("\"latest\":true");
+    assertThat(rest("DELETE", own + "?purge=1", "")).startsWith("200");
+    assertThat(rest("GET", own, "")).startsWith("404");
+  }
+
+  @Test
+  void restCompletesAnUploadOnlyWithAllItsParts() throws IOException {
+    assertThat(rest("POST", "/uploads?path=by-rest", "")).startsWith("200");
+    var upload = "/uploads/" + files.uploads("by-rest", "", 0, 1).getFirst().id();
+    rest("PUT", upload + "/parts/2", "b");
+    assertThat(rest("POST", upload + "/complete?parts=2", "")).startsWith("400");
+    rest("PUT", upload + "/parts/1", "a");
+
+    assertThat(rest("POST", upload + "/complete?parts=2", "")).startsWith("200");
+
+    assertThat(files.read(files.head("by-rest").orElseThrow(), 0, 2)).hasContent("ab");
+    assertThat(rest("GET", upload, "")).startsWith("404");
+  }
+
+  /// Asks the master, and follows it. Gives the status and the body.
+  ///
+  /// @param content the body, or of a `GET` the range
+  private static String rest(String method, String target, String content) throws IOException {
+    var url = "http://" + admin.masters().getFirst() + "/api/v1" + target;
+    while (true) {
+      var call = (HttpURLConnection) URI.create(url).toURL().openConnection(Proxy.NO_PROXY);
+      call.setInstanceFollowRedirects(false);
+      call.setRequestMethod(method);
+      if (method.equals("GET")) {
+        call.setRequestProperty("Range", content);
+      } else {
+        call.setDoOutput(true);
+        call.getOutputStream().write(content.getBytes(UTF_8));
+      }
+      int status = call.getResponseCode();
+      try (var body = status < 400 ? call.getInputStream() : call.getErrorStream()) {
+        if (status != 307) {
+          return status + " " + new String(body.readAllBytes(), UTF_8);
+        }
+      }
+      url = call.getHeaderField("Location");
+    }
   }
 
   private static long segmentOf(FileVersion file) throws IOException {

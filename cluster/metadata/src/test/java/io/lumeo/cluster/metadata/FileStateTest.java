@@ -1,0 +1,326 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileTotals;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Segment;
+import io.lumeo.cluster.protocol.Span;
+import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.cluster.protocol.VolumeChange;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.lumeo.cluster.protocol.FileQuery.Scope;
+import io.lumeo.testing.Nightly;
+
+/// The rules of files in the masters' state. [ModelCluster] proves the invariants after each
+/// command, and that a refusal changes nothing.
+class FileStateTest {
+  private static final System.Logger LOG = System.getLogger(FileStateTest.class.getName());
+  private static final Duration HOUR = Duration.ofHours(1);
+  private static final SortedMap<String, String> NO_METADATA = Collections.emptySortedMap();
+
+  private final ModelCluster cluster = ModelCluster.of(Geometry.STANDARD, 3, 100);
+  private Instant now = Instant.EPOCH;
+  private long changes;
+  private long segment;
+  private long epoch;
+  private int end;
+
+  FileStateTest() {
+    newSegment();
+  }
+
+  @Test
+  void versionsAndTrashAreKeptAsLongAsTheLongestPrefixSays() {
+    rule("a/", HOUR, HOUR.multipliedBy(3));
+    rule("a/b", Duration.ZERO, Duration.ZERO);
+    for (var path : List.of("a/b", "a/c")) {
+      put(path);
+      put(path);
+      apply(new FileChange.Delete(path, Precondition.NONE));
+    }
+    assertEquals(List.of("a/c", "a/c", "a/c"), list(Scope.VERSIONS, "", "", 10));
+
+    expireAfter(HOUR.minusMillis(1));
+    assertEquals(3, files().versionCount());
+    expireAfter(Duration.ofMillis(1));
+    assertEquals(2, files().versionCount());
+    assertEquals(List.of("a/c"), list(Scope.TRASH, "", "", 10));
+    expireAfter(HOUR.multipliedBy(2));
+
+    assertEquals(0, files().versionCount());
+    assertEquals(new FileTotals(0, 0, 0, 0, 1, 0, 40, 0, 0), files().totals());
+    refuse(Code.NOT_FOUND, new FileChange.Restore("a/c"));
+  }
+
+  @Test
+  void aDeletedFileComesBackOnlyWhenItIsRestored() {
+    rule("", FolderRule.FOREVER, Duration.ZERO);
+    long first = put("f");
+    long second = put("f");
+    rule("", Duration.ZERO, Duration.ZERO);
+    apply(new FileChange.Delete("f", Precondition.NONE));
+    assertTrue(files().head("f").orElseThrow().deleteMarker());
+    assertTrue(files().version(second).isEmpty());
+
+    assertEquals(first, apply(new FileChange.Restore("f")));
+
+    assertEquals(List.of("f"), list(Scope.CURRENT, "", "", 10));
+    refuse(Code.ALREADY_EXISTS, new FileChange.Restore("f"));
+  }
+
+  @Test
+  void pagesOfAnySizeListWhatANaiveListDoes() {
+    rule("", HOUR, HOUR);
+    var random = new Random(1);
+    var names = List.of("a", "b", "/", "/", "\uFF5E", "\uD83D\uDE00");
+    var versions = new TreeMap<String, List<Boolean>>(FileStateTest::byUtf8);
+    for (int count = 0; count < 100; count++) {
+      var path =
+          random.ints(1 + random.nextInt(3), 0, 6).mapToObj(names::get).reduce("", String::concat);
+      boolean deleted = random.nextInt(3) == 0;
+      var _ = deleted ? apply(new FileChange.Delete(path, Precondition.NONE)) : put(path);
+      versions.computeIfAbsent(path, _ -> new ArrayList<>()).add(deleted);
+    }
+    for (var scope : Scope.values()) {
+      for (var prefix : List.of("", "a", "/", "b/")) {
+        for (var delimiter : List.of("", "/", "a/")) {
+          var expected = naive(versions, scope, prefix, delimiter);
+          for (int limit : new int[] {1, 2, 7, 1000}) {
+            assertEquals(expected, list(scope, prefix, delimiter, limit));
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void aRepeatChangesNothingAndAPreconditionIsHeld() {
+    var command = command(putting("f", new Precondition.Absent()));
+    var made = cluster.apply(command).pids();
+    assertEquals(made, cluster.apply(command).pids());
+
+    refuse(Code.STALE, putting("f", new Precondition.Absent()));
+    refuse(Code.STALE, putting("f", new Precondition.HasEtag("other")));
+    refuse(Code.NOT_FOUND, putting("g", new Precondition.HasEtag("other")));
+    refuse(Code.INVALID, putting("", Precondition.NONE));
+    refuse(Code.INVALID, putting("é".repeat(513), Precondition.NONE));
+  }
+
+  @Test
+  void aSpanIsCommittedOnlyByTheLastWriterAndIntoFreeRoom() {
+    put("f");
+    end = 5;
+    refuse(Code.INVALID, putting("overlapping", Precondition.NONE));
+    var late = putting("late", Precondition.NONE);
+    refuse(Code.BUSY, new FileChange.SealSegment(segment));
+    endLease();
+    attach();
+    refuse(Code.LEASE_LOST, late);
+    endLease();
+    apply(new FileChange.SealSegment(segment));
+
+    refuse(Code.LEASE_LOST, putting("sealed", Precondition.NONE));
+    refuse(Code.BUSY, new FileChange.DropSegment(segment));
+    cluster.refuse(Code.INVALID, new VolumeChange.Delete(Segment.volume(segment)));
+  }
+
+  @Test
+  void anUploadIsAbortedAWeekAfterItsLastPart() {
+    long upload = apply(new FileChange.BeginUpload("f", NO_METADATA));
+    now = now.plus(Upload.PATIENCE);
+    apply(new FileChange.PutPart(upload, 1, content(10), ""));
+    now = now.plus(Upload.PATIENCE);
+    assertEquals(List.of(), files().idleUploads(now));
+    apply(new FileChange.AbortUpload(upload, true));
+    assertEquals(10, files().totals().liveBytes());
+
+    now = now.plusSeconds(1);
+    assertEquals(List.of(upload), files().idleUploads(now));
+    apply(new FileChange.AbortUpload(upload, true));
+
+    assertEquals(0, files().totals().liveBytes());
+  }
+
+  @Test
+  void aSavedStateHasAllThatFilesHave() throws IOException {
+    long first = put("f");
+    apply(new FileChange.Copy(first, "copy", new TreeMap<>(Map.of("k", "v")), Precondition.NONE));
+    apply(new FileChange.Delete("f", Precondition.NONE));
+    apply(new FileChange.Append(7, 0, written(10)));
+    long upload = apply(new FileChange.BeginUpload("u", NO_METADATA));
+    apply(new FileChange.PutPart(upload, 3, content(10), "sum"));
+    apply(new FileChange.SetProperty("key", null, "value"));
+    rule("r/", HOUR, HOUR);
+    long sealed = segment;
+    endLease();
+    apply(new FileChange.SealSegment(sealed));
+    newSegment();
+    apply(new FileChange.MoveSpan(sealed, 0, written(10)));
+
+    var image = ModelCluster.image(cluster.state);
+    var loaded = new ClusterState(Geometry.STANDARD);
+    loaded.load(new ByteArrayInputStream(image));
+
+    assertArrayEquals(image, ModelCluster.image(loaded));
+    assertEquals(List.of(), loaded.violations());
+    assertEquals(files().totals(), loaded.files().totals());
+    assertEquals(files().head("copy"), loaded.files().head("copy"));
+    assertEquals(segment, loaded.files().locate(first, 0).spans().getFirst().segment());
+  }
+
+  /// Logs the figures that docs/design/cluster-files.md gives.
+  @Test
+  @Nightly
+  void aMillionSmallFilesCostWhatTheyHoldAndLessThan450BytesOfMemoryEach() throws IOException {
+    long before = ScaleTest.liveBytes();
+    for (int number = 0; number < 1_000_000; number++) {
+      if (end + 4096 > Geometry.STANDARD.extentBytes()) {
+        newSegment();
+      }
+      var path = "photos/2026/camera-%03d/IMG_%07d.jpeg".formatted(number % 1000, number);
+      var put = new FileChange.Put(path, content(4096), NO_METADATA, Precondition.NONE);
+      assertInstanceOf(Outcome.Applied.class, cluster.state.apply(command(put)));
+    }
+    long bytes = ScaleTest.liveBytes() - before;
+    var totals = files().totals();
+    LOG.log(System.Logger.Level.INFO, bytes + " bytes of memory for " + totals);
+    assertTrue(bytes < 450_000_000 && bytes < totals.memoryBytes(), bytes + " bytes");
+    assertEquals(16, totals.segments());
+    assertEquals(0, totals.garbageBytes());
+    assertEquals(1_000_000, ScaleTest.timed("list", () -> list(Scope.CURRENT, "", "", 1000).size()));
+    var image = ScaleTest.timed("save", () -> ModelCluster.image(cluster.state));
+    var loaded = new ClusterState(Geometry.STANDARD);
+    ScaleTest.timed(
+        "load of " + image.length + " bytes",
+        () -> {
+          loaded.load(new ByteArrayInputStream(image));
+          return loaded;
+        });
+    assertEquals(totals, loaded.files().totals());
+  }
+
+  private static List<String> naive(
+      SortedMap<String, List<Boolean>> versions, Scope scope, String prefix, String delimiter) {
+    var rows = new ArrayList<String>();
+    versions.forEach(
+        (path, deleted) -> {
+          int count =
+              switch (scope) {
+                case CURRENT -> deleted.getLast() ? 0 : 1;
+                case TRASH -> deleted.getLast() && deleted.contains(false) ? 1 : 0;
+                case VERSIONS -> deleted.size();
+              };
+          int at = delimiter.isEmpty() ? -1 : path.indexOf(delimiter, prefix.length());
+          var folder = at < 0 ? "" : path.substring(0, at + delimiter.length());
+          if (path.startsWith(prefix) && at < 0) {
+            rows.addAll(Collections.nCopies(count, path));
+          } else if (path.startsWith(prefix) && count > 0 && !rows.contains(folder)) {
+            rows.add(folder);
+          }
+        });
+    return rows;
+  }
+
+  private List<String> list(Scope scope, String prefix, String delimiter, int limit) {
+    var rows = new ArrayList<String>();
+    for (var query = new FileQuery(scope, prefix, delimiter, "", 0, limit); query != null; ) {
+      var page = files().list(query);
+      var paths = Stream.concat(page.files().stream().map(FileVersion::path), page.folders().stream());
+      rows.addAll(paths.sorted(FileStateTest::byUtf8).toList());
+      assertFalse(page.files().size() + page.folders().size() > limit);
+      query = page.next();
+    }
+    return rows;
+  }
+
+  private static int byUtf8(String one, String other) {
+    return Arrays.compareUnsigned(one.getBytes(UTF_8), other.getBytes(UTF_8));
+  }
+
+  private void expireAfter(Duration time) {
+    now = now.plus(time);
+    apply(new FileChange.Expire(""));
+  }
+
+  private void rule(String prefix, Duration versions, Duration trash) {
+    apply(new FileChange.SetRule(new FolderRule(prefix, versions, trash, Redundancy.DEFAULT)));
+  }
+
+  private long put(String path) {
+    return apply(putting(path, Precondition.NONE));
+  }
+
+  private FileChange putting(String path, Precondition precondition) {
+    return new FileChange.Put(path, content(10), NO_METADATA, precondition);
+  }
+
+  private FileChange.Content content(int sizeBytes) {
+    return new FileChange.Content(0, 0, written(sizeBytes), "0123456789abcdef0123456789abcdef");
+  }
+
+  private FileChange.Written written(int sizeBytes) {
+    end += sizeBytes;
+    return new FileChange.Written(new Span(segment, end - sizeBytes, sizeBytes, List.of(-1)), epoch);
+  }
+
+  private void newSegment() {
+    segment = decide(command(new FileChange.CreateSegment(Redundancy.DEFAULT)));
+    end = 0;
+    attach();
+  }
+
+  private void attach() {
+    epoch = decide(new Command.GrantLease(Segment.volume(segment), "g", "g:1", 1, ++changes));
+  }
+
+  private void endLease() {
+    decide(new Command.EndLease(Segment.volume(segment), epoch));
+  }
+
+  /// Without the invariants, which visit everything.
+  private long decide(Command command) {
+    return assertInstanceOf(Outcome.Applied.class, cluster.state.apply(command)).decision();
+  }
+
+  private long apply(FileChange change) {
+    return cluster.apply(command(change)).pid();
+  }
+
+  private void refuse(Code code, FileChange change) {
+    cluster.refuse(code, command(change));
+  }
+
+  private Command command(FileChange change) {
+    return new Command.ChangeFiles(++changes, change, now);
+  }
+
+  private FileState files() {
+    return cluster.state.files();
+  }
+}

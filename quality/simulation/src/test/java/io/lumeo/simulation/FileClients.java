@@ -1,0 +1,97 @@
+package io.lumeo.simulation;
+
+import io.lumeo.cluster.files.FileClient;
+import io.lumeo.cluster.gateway.Gateway;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Span;
+import java.lang.foreign.MemorySegment;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+import io.lumeo.testing.SimulatedLoop;
+import java.util.concurrent.Callable;
+
+/// The [FileClient] of each gateway of a simulated cluster; a gateway that has restarted gets a new
+/// one. Each compacts, as in a real gateway.
+final class FileClients {
+  private record Run(SimulatedLoop loop, FileClient client) {}
+
+  private final SimulatedCluster cluster;
+  private final Map<String, Run> runs = new HashMap<>();
+
+  FileClients(SimulatedCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /// Begins work on the loop of a gateway. It never ends if the gateway dies.
+  <T> CompletableFuture<T> on(String gateway, Function<FileClient, CompletableFuture<T>> work) {
+    var run = run(gateway);
+    var result = new CompletableFuture<T>();
+    var loop = run.loop();
+    loop.execute(
+        () -> loop.when(work.apply(run.client()), result::complete, result::completeExceptionally));
+    return result;
+  }
+
+  /// Uploads a file as `ClusterFiles` does.
+  CompletableFuture<FileRequest.Changed> put(String gateway, String path, byte[] bytes) {
+    return upload(
+        gateway, bytes, content -> new FileChange.Put(path, content, new TreeMap<>(), Precondition.NONE));
+  }
+
+  /// The etag is the bytes in hex, so that every version says what it must hold.
+  CompletableFuture<FileRequest.Changed> upload(
+      String gateway, byte[] bytes, Function<FileChange.Content, FileChange> change) {
+    return on(
+        gateway,
+        client -> {
+          var draft = client.draft();
+          var all = MemorySegment.ofArray(bytes);
+          int spanBytes = Span.maxBytes(cluster.shape.geometry());
+          CompletableFuture<?> appended = completedFuture(Done.DONE);
+          for (int at = 0; at + spanBytes <= bytes.length; at += spanBytes) {
+            var span = all.asSlice(at, spanBytes);
+            appended = appended.thenCompose(_ -> draft.append(span, Redundancy.DEFAULT));
+          }
+          var last = all.asSlice(bytes.length - bytes.length % spanBytes);
+          return appended
+              .thenCompose(_ -> draft.finish(last, Redundancy.DEFAULT, etag(bytes), change))
+              .exceptionallyCompose(why -> draft.discard().thenCompose(_ -> failedFuture(why)));
+        });
+  }
+
+  CompletableFuture<byte[]> read(String gateway, FileVersion file) {
+    return on(gateway, client -> client.reader(file.id()).read(0, (int) file.sizeBytes()));
+  }
+
+  static String etag(byte[] bytes) {
+    return HexFormat.of().formatHex(bytes);
+  }
+
+  private Run run(String name) {
+    var loop = cluster.loop(name);
+    var run = runs.get(name);
+    if (run == null || !run.loop().equals(loop)) {
+      var settings =
+          new Gateway.Settings(
+              name, name, "", "", List.of(), cluster.shape.geometry(), cluster.timings);
+      var network = cluster.network.from(name, new Peer(Peer.Role.GATEWAY, name), loop);
+      run = new Run(loop, new FileClient(loop, network, cluster.gateway(name), settings));
+      run.client().compactForever();
+      runs.put(name, run);
+    }
+    return run;
+  }
+}

@@ -1,0 +1,285 @@
+package io.lumeo.simulation;
+
+import io.lumeo.cluster.files.FileClient;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.CommandCodec;
+import io.lumeo.cluster.metadata.Outcome;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Upload;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import static org.assertj.core.api.Assertions.assertThat;
+import io.lumeo.testing.SimulatedLoop;
+import java.util.SplittableRandom;
+
+/// One history of files, from a seed: uploads, copies, deletions, expiry and compaction under the
+/// faults of the [Nemesis].
+///
+/// Garbage collection never takes what is referred to: the masters' invariants hold whenever a
+/// segment is deleted, a read gives the uploaded bytes unless its version has gone, and when the faults end all
+/// versions and parts can be read. And it takes all else: in the end no byte is left.
+final class FileHistory {
+  private static final int STEPS = 120;
+  private static final Geometry TINY = new Geometry(16, 16);
+  private static final String KEPT = "kept/";
+
+  /// What happened, to show that histories are not idle.
+  record Ending(int stored, int read, int moved, int dropped, int expired, boolean destroyed) {}
+
+  private final Random random;
+  private final Trace trace;
+  private final SimulatedCluster cluster;
+  private final FileClients clients;
+  private final Excuses excuses;
+  private final Inspector inspector;
+  private final Nemesis nemesis;
+
+  /// The etags of the files that were acknowledged, and that nobody deletes.
+  private final Map<String, String> promised = new TreeMap<>();
+
+  private final List<BooleanSupplier> underWay = new ArrayList<>();
+  private int names;
+  private int stored;
+  private int read;
+  private int moved;
+  private int dropped;
+  private int expired;
+
+  FileHistory(long seed, Trace trace) {
+    this.random = new Random(new SplittableRandom(seed).nextLong());
+    this.trace = trace;
+    var shape = new SimulatedCluster.Shape(TINY, 3, 4, 2, 1, 400 * TINY.extentBytes());
+    cluster = new SimulatedCluster(random, shape);
+    trace.follow(cluster.clock);
+    clients = new FileClients(cluster);
+    excuses = new Excuses(cluster);
+    inspector = new Inspector(cluster, excuses);
+    var ofVolumes = new Clients(cluster, random, trace, new VolumeModels(), excuses, inspector);
+    nemesis = new Nemesis(cluster, random, trace, excuses, ofVolumes);
+    cluster.intercept(
+        (from, to, request, service) -> {
+          nemesis.notice(from, to, request, service);
+          var reply = service.handle(from, request);
+          trace.message(from, to, request, reply);
+          return reply;
+        });
+    cluster.observe(this::applied);
+  }
+
+  Ending run() throws IOException {
+    var brief = Duration.ofSeconds(random.nextInt(3));
+    change(new FileChange.SetRule(new FolderRule("", brief, brief, Redundancy.DEFAULT)));
+    int faultShare = 2 + random.nextInt(8);
+    for (int step = 0; step < STEPS; step++) {
+      if (random.nextInt(100) < faultShare) {
+        nemesis.strike();
+      } else {
+        step("gateway-" + (1 + random.nextInt(2)));
+      }
+      int mostMillis = List.of(1, 1, 20, 20, 20, 200, 200, 2000).get(random.nextInt(8));
+      cluster.run(Duration.ofNanos(1000L * random.nextInt(1000 * mostMillis)));
+    }
+    nemesis.stop();
+    assertThat(
+            cluster.runUntil(
+                () -> underWay.stream().noneMatch(BooleanSupplier::getAsBoolean),
+                Duration.ofMinutes(10)))
+        .as("all requests are answered")
+        .isTrue();
+    boolean destroyed = inspector.isDataDestroyed();
+    if (!destroyed) {
+      readEverything();
+      deleteEverything();
+    }
+    return new Ending(stored, read, moved, dropped, expired, destroyed);
+  }
+
+  private void step(String gateway) {
+    int dice = random.nextInt(100);
+    var versions = versions();
+    var any = versions.isEmpty() ? null : versions.get(random.nextInt(versions.size()));
+    if (dice < 10) {
+      var path = KEPT + ++names;
+      var bytes = bytes();
+      watch(
+          gateway,
+          clients.put(gateway, path, bytes),
+          _ -> promised.put(path, FileClients.etag(bytes)));
+    } else if (dice < 45 || any == null) {
+      watch(gateway, clients.put(gateway, anyPath(), bytes()), _ -> stored++);
+    } else if (dice < 65) {
+      read(gateway, any);
+    } else if (dice < 72) {
+      send(gateway, new FileChange.Copy(any.id(), anyPath(), null, Precondition.NONE));
+    } else if (dice < 82) {
+      send(gateway, new FileChange.Delete(anyPath(), Precondition.NONE));
+    } else if (dice < 85) {
+      send(gateway, new FileChange.Restore(anyPath()));
+    } else if (dice < 94) {
+      uploadInParts(gateway);
+    } else {
+      watch(gateway, clients.on(gateway, FileClient::release), _ -> {});
+      watch(gateway, clients.on(gateway, it -> it.ask(new FileRequest.Collect())), _ -> {});
+    }
+  }
+
+  /// The masters may forget a version at any time, and only then may it be gone.
+  private void read(String gateway, FileVersion file) {
+    var reading =
+        clients
+            .read(gateway, file)
+            .whenComplete(
+                (_, thrown) -> {
+                  if (thrown != null && ClusterException.of(thrown).code() == Code.NOT_FOUND) {
+                    assertThat(cluster.state().files().version(file.id())).isEmpty();
+                  }
+                });
+    watch(
+        gateway,
+        reading,
+        bytes -> {
+          assertThat(FileClients.etag(bytes)).isEqualTo(file.etag());
+          read++;
+        });
+  }
+
+  private void uploadInParts(String gateway) {
+    var uploads = uploads();
+    if (uploads.isEmpty()) {
+      send(gateway, new FileChange.BeginUpload(anyPath(), new TreeMap<>()));
+    } else if (random.nextInt(3) == 0) {
+      send(gateway, completion(uploads.getFirst()));
+    } else {
+      long upload = uploads.getFirst().id();
+      int number = 1 + random.nextInt(3);
+      watch(
+          gateway,
+          clients.upload(gateway, bytes(), it -> new FileChange.PutPart(upload, number, it, "")),
+          _ -> {});
+    }
+  }
+
+  private FileChange completion(Upload upload) {
+    var parts = cluster.state().files().parts(upload.id(), 0).parts();
+    return new FileChange.CompleteUpload(
+        upload.id(),
+        parts.stream().map(Upload.Part::number).toList(),
+        parts.stream().mapToLong(Upload.Part::id).sum(),
+        parts.stream().map(Upload.Part::etag).collect(Collectors.joining()),
+        new TreeMap<>(),
+        Precondition.NONE);
+  }
+
+  private void readEverything() throws ClusterException {
+    cluster.run(Duration.ofSeconds(10));
+    for (var upload : uploads()) {
+      change(completion(upload));
+    }
+    var files = cluster.state().files();
+    promised.forEach(
+        (path, etag) -> assertThat(files.head(path).map(FileVersion::etag)).contains(etag));
+    for (var file : versions()) {
+      if (file.latest()) {
+        assertThat(FileClients.etag(cluster.await(clients.read("gateway-1", file))))
+            .isEqualTo(file.etag());
+      }
+    }
+  }
+
+  /// Nobody asks for the collection.
+  private void deleteEverything() throws ClusterException {
+    for (var file : versions()) {
+      change(new FileChange.Purge(file.id()));
+    }
+    assertThat(
+            cluster.runUntil(
+                () -> cluster.state().extentCount() == 0 && usedBytes() == 0, Duration.ofMinutes(5)))
+        .as(() -> "no byte is left: %d, %s".formatted(usedBytes(), cluster.state().files().totals()))
+        .isTrue();
+  }
+
+  private long usedBytes() {
+    return cluster.names().stream()
+        .flatMap(name -> cluster.stores(name).stream())
+        .mapToLong(MemoryExtentStore::usedBytes)
+        .sum();
+  }
+
+  private void applied(byte[] entry, Object outcome, ClusterState state) {
+    var command = CommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
+    trace.add(() -> "  commit %s = %s".formatted(command, outcome));
+    var commands = ((Command.Batch) command).commands();
+    var outcomes = ((Outcome.Batch) outcome).outcomes();
+    for (int at = 0; at < commands.size(); at++) {
+      if (commands.get(at) instanceof Command.ChangeFiles made
+          && outcomes.get(at) instanceof Outcome.Applied) {
+        moved += made.change() instanceof FileChange.MoveSpan ? 1 : 0;
+        dropped += made.change() instanceof FileChange.DropSegment ? 1 : 0;
+        expired += made.change() instanceof FileChange.Expire ? 1 : 0;
+        if (made.change() instanceof FileChange.DropSegment || random.nextInt(8) == 0) {
+          assertThat(state.violations()).isEmpty();
+        }
+      }
+    }
+  }
+
+  private void send(String gateway, FileChange change) {
+    watch(gateway, clients.on(gateway, client -> client.change(change)), _ -> {});
+  }
+
+  /// Under faults any request may fail, but only a flipped bit excuses damage.
+  private <T> void watch(String gateway, CompletableFuture<T> request, Consumer<T> success) {
+    var loop = cluster.loop(gateway);
+    underWay.add(() -> !request.isDone() && !loop.isDead());
+    loop.when(
+        request,
+        success,
+        failure ->
+            assertThat(failure.code() != Code.DAMAGED || excuses.isRotten())
+                .as("%s", failure)
+                .isTrue());
+  }
+
+  private void change(FileChange change) throws ClusterException {
+    cluster.call(new FileRequest.Change(random.nextLong(1, Long.MAX_VALUE), change));
+  }
+
+  private List<FileVersion> versions() {
+    var all = cluster.state().files().list(FileQuery.of(FileQuery.Scope.VERSIONS, "", ""));
+    return all.files().stream().filter(file -> !file.deleteMarker()).toList();
+  }
+
+  private List<Upload> uploads() {
+    return cluster.state().files().uploads(new FileRequest.ListUploads("", "", 0, 100));
+  }
+
+  private String anyPath() {
+    return "f" + random.nextInt(5);
+  }
+
+  private byte[] bytes() {
+    var bytes = new byte[random.nextInt(random.nextInt(5) == 0 ? 400 : 40)];
+    random.nextBytes(bytes);
+    return bytes;
+  }
+}

@@ -1,0 +1,231 @@
+package io.lumeo.simulation;
+
+import io.lumeo.cluster.files.Draft;
+import io.lumeo.cluster.files.FileClient;
+import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FileTotals;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Replica;
+import io.lumeo.cluster.protocol.Segment;
+import io.lumeo.cluster.protocol.Span;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.lumeo.testing.Repetitions;
+
+/// Files in a simulated cluster: random histories, and the stories that chance would rarely tell.
+class FilesTest {
+  private static final String ONE = "gateway-1";
+  private static final String OTHER = "gateway-2";
+  private static final Geometry GEOMETRY = new Geometry(16, 16);
+  private static final int SPAN = Span.maxBytes(GEOMETRY);
+
+  private final Random random = new Random(1);
+  private final SimulatedCluster cluster =
+      new SimulatedCluster(random, new SimulatedCluster.Shape(GEOMETRY, 3, 4, 2, 1, 1 << 16));
+  private final FileClients clients = new FileClients(cluster);
+
+  /// `-Dseed=N` runs one, and leaves its trace in `target`.
+  @Test
+  void garbageCollectionTakesNothingThatIsReferredToAndAllElse() throws IOException {
+    var one = Long.getLong("seed");
+    if (one != null) {
+      var trace = new Trace(true);
+      try {
+        var _ = new FileHistory(one, trace).run();
+      } finally {
+        Files.write(Path.of("target", "files-%d.txt".formatted(one)), trace.lines());
+      }
+      return;
+    }
+    var endings = new ArrayList<FileHistory.Ending>();
+    int count = Repetitions.of(8, 300);
+    for (long seed = 1; seed <= count; seed++) {
+      try {
+        endings.add(new FileHistory(seed, new Trace(false)).run());
+      } catch (AssertionError | RuntimeException | ClusterException e) {
+        throw new AssertionError("-Dseed=%d: %s".formatted(seed, History.reason(e)), e);
+      }
+    }
+    // Histories in which nothing happens would prove nothing.
+    assertThat(endings.stream().mapToInt(FileHistory.Ending::stored).sum()).isGreaterThan(10 * count);
+    assertThat(endings.stream().mapToInt(FileHistory.Ending::read).sum()).isGreaterThan(5 * count);
+    assertThat(endings.stream().mapToInt(FileHistory.Ending::moved).sum()).isGreaterThan(count);
+    assertThat(endings.stream().mapToInt(FileHistory.Ending::dropped).sum()).isGreaterThan(count);
+    assertThat(endings.stream().mapToInt(FileHistory.Ending::expired).sum()).isGreaterThan(count);
+    assertThat(endings.stream().filter(FileHistory.Ending::destroyed)).hasSizeLessThan(count / 4);
+  }
+
+  @Test
+  void writersThatComeAndGoShareOneSegment() throws ClusterException {
+    for (int number = 0; number < 10; number++) {
+      var gateway = number % 2 == 0 ? ONE : OTHER;
+      put(gateway, "f" + number, 7);
+      cluster.await(clients.on(gateway, FileClient::release));
+    }
+
+    assertThat(totals()).extracting("segments", "liveBytes", "garbageBytes").containsExactly(1L, 70L, 0L);
+  }
+
+  @Test
+  void aSlowUploadOutlivesLeadersAndCollectionsButNotItsWriter() throws ClusterException {
+    var bytes = bytes(SPAN);
+    var slow = draftOf(ONE, bytes);
+    draftOf(OTHER, bytes(SPAN));
+
+    cluster.kill(OTHER);
+    cluster.log.depose();
+    cluster.run(Duration.ofMinutes(3));
+
+    assertThat(totals()).extracting("uploads", "segments").containsExactly(1L, 1L);
+    var none = MemorySegment.ofArray(new byte[0]);
+    cluster.await(
+        clients.on(
+            ONE,
+            _ ->
+                slow.finish(
+                    none,
+                    Redundancy.DEFAULT,
+                    "",
+                    it -> new FileChange.Put("slow", it, new TreeMap<>(), Precondition.NONE))));
+    assertThat(cluster.await(clients.read(ONE, head("slow")))).isEqualTo(bytes);
+  }
+
+  @Test
+  void aCommitThatComesAfterItsSegmentWasTakenOverIsWrittenAgain() throws ClusterException {
+    put(ONE, "first", 5);
+    var released = new CompletableFuture<Done>();
+    cluster.intercept(
+        (from, _, request, service) -> {
+          if (!from.id().equals(ONE) || released.isDone()) {
+            return service.handle(from, request);
+          }
+          return switch (request) {
+            case FileRequest.Change _ -> released.thenCompose(_ -> service.handle(from, request));
+            case MasterRequest<?> _ -> new CompletableFuture<Done>();
+            default -> service.handle(from, request);
+          };
+        });
+    var bytes = bytes(9);
+    var late = clients.put(ONE, "late", bytes);
+    cluster.runUntil(
+        "the segment is free", () -> !cluster.state().files().unsealed().getFirst().busy());
+
+    var other = put(OTHER, "other", 3);
+    cluster.await(clients.on(OTHER, FileClient::release));
+    assertThat(totals().segments()).isOne();
+    released.complete(Done.DONE);
+
+    cluster.await(late);
+    assertThat(cluster.await(clients.read(OTHER, head("late")))).isEqualTo(bytes);
+    assertThat(cluster.await(clients.read(ONE, head("other")))).isEqualTo(other);
+  }
+
+  @Test
+  void aReaderFollowsASpanThatCompactionHasMoved() throws ClusterException {
+    var bytes = put(ONE, "kept", 40);
+    put(ONE, "junk", 100);
+    long id = head("kept").id();
+    long segment = segmentOf(id).id();
+    var reader = cluster.await(clients.on(OTHER, client -> completedFuture(client.reader(id))));
+    cluster.await(clients.on(OTHER, _ -> reader.read(0, 1)));
+    long pid = segmentOf(id).slot().pid();
+
+    cluster.call(new FileRequest.Change(1, new FileChange.Purge(head("junk").id())));
+    cluster.runUntil("the segment is gone", () -> cluster.state().extent(pid).isEmpty());
+    cluster.run(Duration.ofSeconds(30));
+
+    assertThat(segmentOf(id).id()).isNotEqualTo(segment);
+    var again = cluster.await(clients.on(OTHER, _ -> reader.read(0, 40)));
+    assertThat(again).isEqualTo(bytes);
+    assertThat(totals().garbageBytes()).isZero();
+  }
+
+  @Test
+  void bytesThatDatanodesTakeForSoundAreStillProvedAgainstTheUpload() throws ClusterException {
+    var bytes = put(ONE, "f", 10);
+    var file = head("f");
+    var replicas = segmentOf(file.id()).slot().current().stream().map(Replica::node).toList();
+    var lying = new HashSet<>(replicas.subList(0, 2));
+    cluster.intercept(
+        (from, to, request, service) ->
+            request instanceof DatanodeRequest.Read && lying.contains(to)
+                ? completedFuture(new DatanodeRequest.Data(MemorySegment.ofArray(new byte[10])))
+                : service.handle(from, request));
+
+    assertThat(cluster.await(clients.read(OTHER, file))).isEqualTo(bytes);
+    var flaws = cluster.await(clients.on(OTHER, it -> it.reader(file.id()).check(0, 10)));
+    assertThat(flaws)
+        .allMatch(Flaw::damaged)
+        .extracting(Flaw::node)
+        .containsExactlyInAnyOrderElementsOf(lying);
+    lying.addAll(replicas);
+    assertThatThrownBy(() -> cluster.await(clients.read(OTHER, file)))
+        .hasMessageContaining("not the bytes that were uploaded");
+  }
+
+  @Test
+  void aFileWhoseReplicasAreAllGoneSaysWhereTheyWere() throws ClusterException {
+    put(ONE, "f", 10);
+    var replicas = segmentOf(head("f").id()).slot().current().stream().map(Replica::node).toList();
+    replicas.forEach(cluster::kill);
+
+    assertThatThrownBy(() -> cluster.await(clients.read(OTHER, head("f"))))
+        .hasMessageContainingAll(replicas.toArray(String[]::new));
+  }
+
+  private Draft draftOf(String gateway, byte[] bytes) throws ClusterException {
+    return cluster.await(
+        clients.on(
+            gateway,
+            client -> {
+              var draft = client.draft();
+              var span = MemorySegment.ofArray(bytes);
+              return draft.append(span, Redundancy.DEFAULT).thenApply(_ -> draft);
+            }));
+  }
+
+  private byte[] put(String gateway, String path, int sizeBytes) throws ClusterException {
+    var bytes = bytes(sizeBytes);
+    cluster.await(clients.put(gateway, path, bytes));
+    return bytes;
+  }
+
+  private byte[] bytes(int sizeBytes) {
+    var bytes = new byte[sizeBytes];
+    random.nextBytes(bytes);
+    return bytes;
+  }
+
+  private FileVersion head(String path) {
+    return cluster.state().files().head(path).orElseThrow();
+  }
+
+  private Segment segmentOf(long version) throws ClusterException {
+    return cluster.state().files().locate(version, 0).segments().getFirst();
+  }
+
+  private FileTotals totals() {
+    return cluster.state().files().totals();
+  }
+}
