@@ -1,5 +1,10 @@
 package io.lumeo.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.AdminClient;
 import java.io.ByteArrayInputStream;
@@ -11,11 +16,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-
-import io.lumeo.cli.ExitCode;
 
 /// The commands of `lumeo client` on a real cluster.
 class ClientCommandsTest {
@@ -97,7 +97,8 @@ class ClientCommandsTest {
   @Test
   void verifyReadsTheReplicaThatADownloadDoesNotNeed() throws Exception {
     cluster.lumeo("client upload DIR/one verified");
-    await().untilAsserted(() -> assertThat(cluster.lumeo("client verify verified")).contains("sound"));
+    await()
+        .untilAsserted(() -> assertThat(cluster.lumeo("client verify verified")).contains("sound"));
 
     cluster.nodes().stop("datanode-2");
     try {

@@ -92,7 +92,9 @@ class LayersTest {
                       "block")),
               entry("cluster.network", Set.of("cluster.protocol", "storage", "block")),
               entry(
-                  "cluster.api", Set.of("cluster.files", "cluster.network", "cluster.protocol", "storage", "block")),
+                  "cluster.api",
+                  Set.of(
+                      "cluster.files", "cluster.network", "cluster.protocol", "storage", "block")),
               entry(
                   "cluster.consensus",
                   Set.of("cluster.network", "cluster.protocol", "storage", "block")),
@@ -113,7 +115,8 @@ class LayersTest {
                       "block")),
               entry(
                   "cluster.driver",
-                  Set.of("cluster.files", 
+                  Set.of(
+                      "cluster.files",
                       "cluster.gateway",
                       "cluster.network",
                       "nbd",
@@ -168,7 +171,8 @@ class LayersTest {
                       "storage")),
               entry(
                   "cli.cluster",
-                  Set.of("cluster.files", 
+                  Set.of(
+                      "cluster.files",
                       "agent",
                       "cli",
                       "cli.storage",

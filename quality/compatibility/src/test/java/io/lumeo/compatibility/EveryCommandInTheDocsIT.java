@@ -31,6 +31,9 @@ class EveryCommandInTheDocsIT {
   /// It restarts nine processes in a row: [ClusterUpgradeIT] runs it at night.
   static final String UPGRADE = "cluster-upgrade.md";
 
+  /// A further cluster and twenty commands: [ClusterFilesIT] runs it at night.
+  static final String FILES = "cluster-files.md";
+
   @TempDir Path scratch = Path.of("");
 
   /// Side by side: in a row they would outlast all else in the check of a change.
@@ -56,6 +59,7 @@ class EveryCommandInTheDocsIT {
           .filter(document -> !document.steps().isEmpty())
           .filter(document -> !ABOUT_HOSTS.contains(String.valueOf(document.file().getFileName())))
           .filter(document -> !document.file().endsWith(UPGRADE))
+          .filter(document -> !document.file().endsWith("manual/" + FILES))
           .toList();
     }
   }

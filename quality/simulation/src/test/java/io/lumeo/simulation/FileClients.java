@@ -1,5 +1,8 @@
 package io.lumeo.simulation;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.lumeo.cluster.files.FileClient;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.protocol.Done;
@@ -10,6 +13,7 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.Span;
+import io.lumeo.testing.SimulatedLoop;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -18,10 +22,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import static java.util.concurrent.CompletableFuture.completedFuture;
-import static java.util.concurrent.CompletableFuture.failedFuture;
-import io.lumeo.testing.SimulatedLoop;
-import java.util.concurrent.Callable;
 
 /// The [FileClient] of each gateway of a simulated cluster; a gateway that has restarted gets a new
 /// one. Each compacts, as in a real gateway.
@@ -48,7 +48,9 @@ final class FileClients {
   /// Uploads a file as `ClusterFiles` does.
   CompletableFuture<FileRequest.Changed> put(String gateway, String path, byte[] bytes) {
     return upload(
-        gateway, bytes, content -> new FileChange.Put(path, content, new TreeMap<>(), Precondition.NONE));
+        gateway,
+        bytes,
+        content -> new FileChange.Put(path, content, new TreeMap<>(), Precondition.NONE));
   }
 
   /// The etag is the bytes in hex, so that every version says what it must hold.

@@ -1,12 +1,14 @@
 package io.lumeo.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.lumeo.cluster.files.FileClient;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.CommandCodec;
 import io.lumeo.cluster.metadata.Outcome;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileRequest;
@@ -23,21 +25,20 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.lumeo.testing.SimulatedLoop;
-import java.util.SplittableRandom;
 
 /// One history of files, from a seed: uploads, copies, deletions, expiry and compaction under the
 /// faults of the [Nemesis].
 ///
 /// Garbage collection never takes what is referred to: the masters' invariants hold whenever a
-/// segment is deleted, a read gives the uploaded bytes unless its version has gone, and when the faults end all
-/// versions and parts can be read. And it takes all else: in the end no byte is left.
+/// segment is deleted, a read gives the uploaded bytes unless its version has gone, and when the
+/// faults end all versions and parts can be read. And it takes all else: in the end no byte is
+/// left.
 final class FileHistory {
   private static final int STEPS = 120;
   private static final Geometry TINY = new Geometry(16, 16);
@@ -76,13 +77,12 @@ final class FileHistory {
     inspector = new Inspector(cluster, excuses);
     var ofVolumes = new Clients(cluster, random, trace, new VolumeModels(), excuses, inspector);
     nemesis = new Nemesis(cluster, random, trace, excuses, ofVolumes);
-    cluster.intercept(
-        (from, to, request, service) -> {
-          nemesis.notice(from, to, request, service);
-          var reply = service.handle(from, request);
-          trace.message(from, to, request, reply);
-          return reply;
-        });
+    cluster.intercept((from, to, request, service) -> {
+      nemesis.notice(from, to, request, service);
+      var reply = service.handle(from, request);
+      trace.message(from, to, request, reply);
+      return reply;
+    });
     cluster.observe(this::applied);
   }
 
@@ -148,12 +148,11 @@ final class FileHistory {
     var reading =
         clients
             .read(gateway, file)
-            .whenComplete(
-                (_, thrown) -> {
-                  if (thrown != null && ClusterException.of(thrown).code() == Code.NOT_FOUND) {
-                    assertThat(cluster.state().files().version(file.id())).isEmpty();
-                  }
-                });
+            .whenComplete((_, thrown) -> {
+              if (thrown != null && ClusterException.of(thrown).code() == Code.NOT_FOUND) {
+                assertThat(cluster.state().files().version(file.id())).isEmpty();
+              }
+            });
     watch(
         gateway,
         reading,
@@ -213,8 +212,10 @@ final class FileHistory {
     }
     assertThat(
             cluster.runUntil(
-                () -> cluster.state().extentCount() == 0 && usedBytes() == 0, Duration.ofMinutes(5)))
-        .as(() -> "no byte is left: %d, %s".formatted(usedBytes(), cluster.state().files().totals()))
+                () -> cluster.state().extentCount() == 0 && usedBytes() == 0,
+                Duration.ofMinutes(5)))
+        .as(() ->
+            "no byte is left: %d, %s".formatted(usedBytes(), cluster.state().files().totals()))
         .isTrue();
   }
 

@@ -1,5 +1,9 @@
 package io.lumeo.simulation;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.lumeo.cluster.files.Draft;
 import io.lumeo.cluster.files.FileClient;
 import io.lumeo.cluster.files.Flaw;
@@ -17,6 +21,7 @@ import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.Replica;
 import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.Span;
+import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -28,10 +33,6 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import static java.util.concurrent.CompletableFuture.completedFuture;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.lumeo.testing.Repetitions;
 
 /// Files in a simulated cluster: random histories, and the stories that chance would rarely tell.
 class FilesTest {
@@ -68,7 +69,8 @@ class FilesTest {
       }
     }
     // Histories in which nothing happens would prove nothing.
-    assertThat(endings.stream().mapToInt(FileHistory.Ending::stored).sum()).isGreaterThan(10 * count);
+    assertThat(endings.stream().mapToInt(FileHistory.Ending::stored).sum())
+        .isGreaterThan(10 * count);
     assertThat(endings.stream().mapToInt(FileHistory.Ending::read).sum()).isGreaterThan(5 * count);
     assertThat(endings.stream().mapToInt(FileHistory.Ending::moved).sum()).isGreaterThan(count);
     assertThat(endings.stream().mapToInt(FileHistory.Ending::dropped).sum()).isGreaterThan(count);
@@ -84,7 +86,9 @@ class FilesTest {
       cluster.await(clients.on(gateway, FileClient::release));
     }
 
-    assertThat(totals()).extracting("segments", "liveBytes", "garbageBytes").containsExactly(1L, 70L, 0L);
+    assertThat(totals())
+        .extracting("segments", "liveBytes", "garbageBytes")
+        .containsExactly(1L, 70L, 0L);
   }
 
   @Test
@@ -115,17 +119,16 @@ class FilesTest {
   void aCommitThatComesAfterItsSegmentWasTakenOverIsWrittenAgain() throws ClusterException {
     put(ONE, "first", 5);
     var released = new CompletableFuture<Done>();
-    cluster.intercept(
-        (from, _, request, service) -> {
-          if (!from.id().equals(ONE) || released.isDone()) {
-            return service.handle(from, request);
-          }
-          return switch (request) {
-            case FileRequest.Change _ -> released.thenCompose(_ -> service.handle(from, request));
-            case MasterRequest<?> _ -> new CompletableFuture<Done>();
-            default -> service.handle(from, request);
-          };
-        });
+    cluster.intercept((from, _, request, service) -> {
+      if (!from.id().equals(ONE) || released.isDone()) {
+        return service.handle(from, request);
+      }
+      return switch (request) {
+        case FileRequest.Change _ -> released.thenCompose(_ -> service.handle(from, request));
+        case MasterRequest<?> _ -> new CompletableFuture<Done>();
+        default -> service.handle(from, request);
+      };
+    });
     var bytes = bytes(9);
     var late = clients.put(ONE, "late", bytes);
     cluster.runUntil(
@@ -167,11 +170,10 @@ class FilesTest {
     var file = head("f");
     var replicas = segmentOf(file.id()).slot().current().stream().map(Replica::node).toList();
     var lying = new HashSet<>(replicas.subList(0, 2));
-    cluster.intercept(
-        (from, to, request, service) ->
-            request instanceof DatanodeRequest.Read && lying.contains(to)
-                ? completedFuture(new DatanodeRequest.Data(MemorySegment.ofArray(new byte[10])))
-                : service.handle(from, request));
+    cluster.intercept((from, to, request, service) ->
+        request instanceof DatanodeRequest.Read && lying.contains(to)
+            ? completedFuture(new DatanodeRequest.Data(MemorySegment.ofArray(new byte[10])))
+            : service.handle(from, request));
 
     assertThat(cluster.await(clients.read(OTHER, file))).isEqualTo(bytes);
     var flaws = cluster.await(clients.on(OTHER, it -> it.reader(file.id()).check(0, 10)));

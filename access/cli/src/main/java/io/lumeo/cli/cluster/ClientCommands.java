@@ -1,15 +1,5 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.cluster.files.ClusterFiles;
-import io.lumeo.cluster.files.FileStore;
-import io.lumeo.cluster.files.Flaw;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
@@ -17,7 +7,17 @@ import io.lumeo.cli.ProgressBar;
 import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.files.Flaw;
 import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -106,7 +106,8 @@ public final class ClientCommands {
 
   @Command(
       name = "download",
-      description = "Fetches a file and proves its checksums. It appears here only when it is whole.")
+      description =
+          "Fetches a file and proves its checksums. It appears here only when it is whole.")
   void download(
       @Mixin ClusterOptions options,
       @Parameters(index = "0", paramLabel = "FILE", description = FILE) String name,

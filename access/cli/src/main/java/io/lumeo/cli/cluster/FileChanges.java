@@ -1,5 +1,6 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.cli.Console;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileVersion;
@@ -9,8 +10,6 @@ import io.lumeo.cluster.protocol.Upload;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import io.lumeo.cli.Console;
-import io.lumeo.storage.Words;
 
 /// The changes of `lumeo client`. Each first asks, if it would lose something.
 ///

@@ -1,17 +1,18 @@
 package io.lumeo.cli.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.Console;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import io.lumeo.block.StorageException;
-import io.lumeo.cli.Console;
-import io.lumeo.storage.Words;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -92,7 +93,8 @@ final class FileListOptions extends ClusterOptions {
       for (var upload : page) {
         rows.add(FileText.Row.of(upload, files.parts(upload.id())));
       }
-      page = files.uploads(FileNames.path(prefix), page.getLast().path(), page.getLast().id(), 1000);
+      page =
+          files.uploads(FileNames.path(prefix), page.getLast().path(), page.getLast().id(), 1000);
     }
     return rows;
   }

@@ -1,13 +1,13 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.FileStore;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import io.lumeo.block.StorageException;
 
 /// How people name the files of a cluster: by id, or by a path that may begin with `/`.
 final class FileNames {
@@ -39,10 +39,9 @@ final class FileNames {
     }
     return files
         .head(path(name))
-        .orElseThrow(
-            () ->
-                new ClusterException(
-                    Code.NOT_FOUND, "there is no such file; 'lumeo client list' shows what is"));
+        .orElseThrow(() ->
+            new ClusterException(
+                Code.NOT_FOUND, "there is no such file; 'lumeo client list' shows what is"));
   }
 
   /// The path that an upload gets.

@@ -1,23 +1,23 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.cli.Printer;
+import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.Size;
 import io.lumeo.cluster.files.Flaw;
 import io.lumeo.cluster.protocol.FileTotals;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.storage.Health;
 import io.lumeo.storage.Records;
+import io.lumeo.storage.Units;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import io.lumeo.cli.Printer;
-import io.lumeo.cli.Printer.Column;
-import io.lumeo.cli.Size;
-import io.lumeo.storage.Health;
-import io.lumeo.storage.Units;
-import java.time.temporal.ChronoUnit;
 
 /// What `lumeo client` prints.
 final class FileText {
@@ -78,7 +78,8 @@ final class FileText {
       List.of(
           Column.number("ID", Row::id),
           Column.text("KIND", row -> Records.word(row.kind())),
-          Column.number("SIZE", row -> row.sizeBytes() == null ? null : Size.human(row.sizeBytes())),
+          Column.number(
+              "SIZE", row -> row.sizeBytes() == null ? null : Size.human(row.sizeBytes())),
           Column.text(
               "MODIFIED",
               row ->

@@ -1,13 +1,13 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.DurationOption;
+import io.lumeo.cli.Size;
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.Redundancy;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import io.lumeo.block.StorageException;
-import io.lumeo.cli.DurationOption;
-import io.lumeo.cli.Size;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;

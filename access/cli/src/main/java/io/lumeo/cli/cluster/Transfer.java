@@ -1,5 +1,8 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.ProgressBar;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.cluster.files.Etags;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.FileVersion;
@@ -10,22 +13,19 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.UUID;
-import io.lumeo.block.StorageException;
-import io.lumeo.cli.ProgressBar;
-import io.lumeo.cli.StopSignal;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
 
 /// Carries one file between this machine and a cluster, with a progress bar. Until it is closed,
 /// Ctrl-C interrupts the thread that made it, so that there is time to tidy up.
@@ -43,13 +43,12 @@ final class Transfer implements AutoCloseable {
     stop.arm();
     watcher =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  stop.await();
-                  if (stop.isAsked()) {
-                    worker.interrupt();
-                  }
-                });
+            .start(() -> {
+              stop.await();
+              if (stop.isAsked()) {
+                worker.interrupt();
+              }
+            });
   }
 
   FileVersion upload(Path source, String path, Map<String, String> metadata, Precondition ifSo)
@@ -62,7 +61,8 @@ final class Transfer implements AutoCloseable {
   /// Goes on with the last upload of this path and metadata. A part of it is kept only if its MD5
   /// is that of the bytes here.
   FileVersion uploadInParts(
-      Path source, String path, Map<String, String> metadata, Precondition ifSo) throws IOException {
+      Path source, String path, Map<String, String> metadata, Precondition ifSo)
+      throws IOException {
     try (var local = new Source(source)) {
       if (!local.before.isRegularFile()) {
         throw new StorageException.InvalidArgument(

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.api;
 
-import java.util.stream.Collectors;
 import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Peer;
 import java.io.InputStream;
@@ -9,6 +9,7 @@ import java.net.URLEncoder;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /// A request to the REST API whose sender is allowed to make it. For use by its handler's thread.
 public final class ApiRequest {

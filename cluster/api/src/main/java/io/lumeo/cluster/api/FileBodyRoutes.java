@@ -1,9 +1,11 @@
 package io.lumeo.cluster.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.lumeo.cluster.files.Etags;
 import io.lumeo.cluster.files.FileStore;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.Upload;
@@ -14,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.regex.Pattern;
 
 /// What a gateway answers about files: all that carries their bytes, and uploads in parts.
@@ -23,7 +24,8 @@ public final class FileBodyRoutes {
   private static final String PATH = "The path of the file. Required.";
   private static final String MD5 = "Of the body, in hex; with another nothing is stored.";
   private static final String METADATA = "A JSON object of texts, to keep with the file.";
-  private static final String REPLACE = "1 replaces a file of that path; otherwise that is refused.";
+  private static final String REPLACE =
+      "1 replaces a file of that path; otherwise that is refused.";
   private static final Pattern RANGE = Pattern.compile("bytes=(\\d{0,18})-(\\d{0,18})");
 
   /// Answers a request from a store.
@@ -112,7 +114,10 @@ public final class FileBodyRoutes {
   private static Reply content(FileStore files, ApiRequest request) throws IOException {
     long id = id(request);
     var file =
-        files.version(id).filter(it -> !it.deleteMarker()).orElseThrow(() -> FileVersion.notFound(id));
+        files
+            .version(id)
+            .filter(it -> !it.deleteMarker())
+            .orElseThrow(() -> FileVersion.notFound(id));
     long size = file.sizeBytes();
     var range = RANGE.matcher(request.header("range").orElse(""));
     if (!range.matches() || (range.group(1).isEmpty() && range.group(2).isEmpty())) {
@@ -177,7 +182,8 @@ public final class FileBodyRoutes {
   private static String path(ApiRequest request) throws ClusterException {
     return request
         .query("path")
-        .orElseThrow(() -> new ClusterException(Code.INVALID, "the file needs a name; give ?path="));
+        .orElseThrow(
+            () -> new ClusterException(Code.INVALID, "the file needs a name; give ?path="));
   }
 
   private static InputStream body(ApiRequest request) {

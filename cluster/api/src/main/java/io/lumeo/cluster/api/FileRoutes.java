@@ -1,10 +1,11 @@
 package io.lumeo.cluster.api;
 
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileHealth;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.FileTotals;
@@ -13,11 +14,13 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.storage.Records;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import java.util.concurrent.ThreadLocalRandom;
 
 /// What any master answers about files. Requests with their bytes it redirects to a gateway, which
 /// has the [FileBodyRoutes].
@@ -30,6 +33,18 @@ public final class FileRoutes {
       List<String> folders,
       @Nullable String nextAfter,
       long nextAfterVersion) {}
+
+  /// A [FileVersion] with its [FileHealth].
+  record Description(
+      long id,
+      String path,
+      long sizeBytes,
+      Instant modifiedAt,
+      String etag,
+      Map<String, String> metadata,
+      boolean deleteMarker,
+      boolean latest,
+      FileHealth health) {}
 
   private final ClusterCalls calls;
 
@@ -49,7 +64,11 @@ public final class FileRoutes {
             .withQuery("limit", "1 to 1000."));
     routes.add(
         Route.admin(
-            "GET", "/api/v1/files/{id}", "A version of a file.", FileVersion.class, this::version));
+            "GET",
+            "/api/v1/files/{id}",
+            "A version of a file, and whether it can be read.",
+            Description.class,
+            this::describe));
     routes.add(
         Route.admin(
                 "DELETE",
@@ -105,6 +124,20 @@ public final class FileRoutes {
         : new Listing(page.files(), page.folders(), next.after(), next.afterVersion());
   }
 
+  private Description describe(ApiRequest request) throws IOException {
+    var file = version(request);
+    return new Description(
+        file.id(),
+        file.path(),
+        file.sizeBytes(),
+        file.modifiedAt(),
+        file.etag(),
+        file.metadata(),
+        file.deleteMarker(),
+        file.latest(),
+        calls.leader(new FileRequest.GetHealth(file.id())));
+  }
+
   private FileVersion version(ApiRequest request) throws IOException {
     return version(FileBodyRoutes.id(request));
   }
@@ -126,7 +159,8 @@ public final class FileRoutes {
     } else {
       throw new ClusterException(
           Code.STALE,
-          "file %d is deleted or replaced already; purge=1 removes it for good".formatted(file.id()));
+          "file %d is deleted or replaced already; purge=1 removes it for good"
+              .formatted(file.id()));
     }
     return file;
   }

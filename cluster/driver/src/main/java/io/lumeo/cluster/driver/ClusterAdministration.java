@@ -1,16 +1,16 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.files.ClusterFiles;
-import io.lumeo.cluster.protocol.ClusterException;
-import java.io.IOException;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,11 +1,8 @@
 package io.lumeo.cluster.metadata;
 
 import io.lumeo.cluster.protocol.FileChange;
-import io.lumeo.cluster.protocol.FolderRule;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 
 /// Which old versions and delete markers their folders' rules no longer keep.

@@ -1,8 +1,16 @@
 package io.lumeo.cluster.metadata;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileQuery.Scope;
 import io.lumeo.cluster.protocol.FileTotals;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.FolderRule;
@@ -13,6 +21,7 @@ import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.Span;
 import io.lumeo.cluster.protocol.Upload;
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.testing.Nightly;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
@@ -27,15 +36,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
-import io.lumeo.cluster.protocol.FileQuery.Scope;
-import io.lumeo.testing.Nightly;
 
 /// The rules of files in the masters' state. [ModelCluster] proves the invariants after each
 /// command, and that a refusal changes nothing.
@@ -213,7 +213,8 @@ class FileStateTest {
     assertTrue(bytes < 450_000_000 && bytes < totals.memoryBytes(), bytes + " bytes");
     assertEquals(16, totals.segments());
     assertEquals(0, totals.garbageBytes());
-    assertEquals(1_000_000, ScaleTest.timed("list", () -> list(Scope.CURRENT, "", "", 1000).size()));
+    assertEquals(
+        1_000_000, ScaleTest.timed("list", () -> list(Scope.CURRENT, "", "", 1000).size()));
     var image = ScaleTest.timed("save", () -> ModelCluster.image(cluster.state));
     var loaded = new ClusterState(Geometry.STANDARD);
     ScaleTest.timed(
@@ -228,22 +229,21 @@ class FileStateTest {
   private static List<String> naive(
       SortedMap<String, List<Boolean>> versions, Scope scope, String prefix, String delimiter) {
     var rows = new ArrayList<String>();
-    versions.forEach(
-        (path, deleted) -> {
-          int count =
-              switch (scope) {
-                case CURRENT -> deleted.getLast() ? 0 : 1;
-                case TRASH -> deleted.getLast() && deleted.contains(false) ? 1 : 0;
-                case VERSIONS -> deleted.size();
-              };
-          int at = delimiter.isEmpty() ? -1 : path.indexOf(delimiter, prefix.length());
-          var folder = at < 0 ? "" : path.substring(0, at + delimiter.length());
-          if (path.startsWith(prefix) && at < 0) {
-            rows.addAll(Collections.nCopies(count, path));
-          } else if (path.startsWith(prefix) && count > 0 && !rows.contains(folder)) {
-            rows.add(folder);
-          }
-        });
+    versions.forEach((path, deleted) -> {
+      int count =
+          switch (scope) {
+            case CURRENT -> deleted.getLast() ? 0 : 1;
+            case TRASH -> deleted.getLast() && deleted.contains(false) ? 1 : 0;
+            case VERSIONS -> deleted.size();
+          };
+      int at = delimiter.isEmpty() ? -1 : path.indexOf(delimiter, prefix.length());
+      var folder = at < 0 ? "" : path.substring(0, at + delimiter.length());
+      if (path.startsWith(prefix) && at < 0) {
+        rows.addAll(Collections.nCopies(count, path));
+      } else if (path.startsWith(prefix) && count > 0 && !rows.contains(folder)) {
+        rows.add(folder);
+      }
+    });
     return rows;
   }
 
@@ -251,7 +251,8 @@ class FileStateTest {
     var rows = new ArrayList<String>();
     for (var query = new FileQuery(scope, prefix, delimiter, "", 0, limit); query != null; ) {
       var page = files().list(query);
-      var paths = Stream.concat(page.files().stream().map(FileVersion::path), page.folders().stream());
+      var paths =
+          Stream.concat(page.files().stream().map(FileVersion::path), page.folders().stream());
       rows.addAll(paths.sorted(FileStateTest::byUtf8).toList());
       assertFalse(page.files().size() + page.folders().size() > limit);
       query = page.next();
@@ -286,7 +287,8 @@ class FileStateTest {
 
   private FileChange.Written written(int sizeBytes) {
     end += sizeBytes;
-    return new FileChange.Written(new Span(segment, end - sizeBytes, sizeBytes, List.of(-1)), epoch);
+    return new FileChange.Written(
+        new Span(segment, end - sizeBytes, sizeBytes, List.of(-1)), epoch);
   }
 
   private void newSegment() {

@@ -57,7 +57,8 @@ final class GatewayWiring implements NodeReport {
     node.atStop(gateway::stop);
     var files = node.own(new ClusterFiles(fileClient));
     var nbd = node.own(serve(gateway, role));
-    node.listen(loop, credentials, gateway, new GatewayWiring(network, nbd), FileBodyRoutes.of(files));
+    node.listen(
+        loop, credentials, gateway, new GatewayWiring(network, nbd), FileBodyRoutes.of(files));
   }
 
   static String uri(Path socket, String volume) {

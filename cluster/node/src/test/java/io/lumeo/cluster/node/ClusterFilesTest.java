@@ -1,6 +1,5 @@
 package io.lumeo.cluster.node;
 
-import java.nio.file.Files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -23,6 +22,7 @@ import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -49,7 +49,7 @@ class ClusterFilesTest {
     LocalCluster.create(own, new LocalCluster.Shape(1, 3, 1, LocalCluster.randomLoopback()));
     for (var name : List.of("master-1", "gateway-1")) {
       var file = folder.resolve("configs/" + name + ".json");
-      var trust = "{\"api_trusted_addresses\": \"127.0.0.1\",";
+      var trust = "{\"api_trusted_addresses\": [\"127.0.0.1\"],";
       Files.writeString(file, Files.readString(file).replace("{", trust));
     }
     cluster = InProcessCluster.start(LocalCluster.open(own));
@@ -171,12 +171,14 @@ class ClusterFilesTest {
     var target = "/files?path=rest/%C3%A9%20%2B&metadata=%7B%22k%22:%22v%22%7D";
     assertThat(rest("POST", target + "&md5=00", "hello")).startsWith("400");
     assertThat(files.head("rest/é +")).isEmpty();
-    assertThat(rest("POST", target + "&md5=5d41402abc4b2a76b9719d911017c592", "hello")).startsWith("200");
+    assertThat(rest("POST", target + "&md5=5d41402abc4b2a76b9719d911017c592", "hello"))
+        .startsWith("200");
     assertThat(rest("POST", target, "other")).startsWith("409");
     var file = files.head("rest/é +").orElseThrow();
     assertThat(file.metadata()).isEqualTo(Map.of("k", "v"));
 
     var own = "/files/" + file.id();
+    assertThat(rest("GET", own, "")).contains("\"size_bytes\":5", "\"lost_bytes\":0");
     assertThat(rest("GET", own + "/content", "")).isEqualTo("200 hello");
     assertThat(rest("GET", own + "/content", "bytes=1-2")).isEqualTo("206 el");
     assertThat(rest("GET", own + "/content", "bytes=-9")).isEqualTo("206 hello");

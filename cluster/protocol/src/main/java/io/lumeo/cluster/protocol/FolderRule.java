@@ -1,7 +1,7 @@
 package io.lumeo.cluster.protocol;
 
-import java.util.List;
 import java.time.Duration;
+import java.util.List;
 
 /// How the files whose paths begin with `prefix` are kept. The longest prefix decides.
 ///
