@@ -813,6 +813,26 @@ groups:
           summary: "A replica fails its checksums and is not mended yet: {{ $labels.object }} on {{ $labels.host }}"
           description: "Damaged blocks are never returned, and are lost if no other replica has them."
           next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: WalAsync
+        expr: "lumeo_trouble{code=\"wal-async\"} >= 1"
+        for: 120s
+        labels:
+          severity: info
+          threshold: "1"
+        annotations:
+          summary: "Flushes do not wait for the disks of a datanode: {{ $labels.object }} on {{ $labels.host }}"
+          description: "A power cut of the whole cluster may lose the last seconds of flushed writes, and damage file systems."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: ClusterSlow
+        expr: "lumeo_trouble{code=\"cluster-slow\"} >= 1"
+        for: 120s
+        labels:
+          severity: info
+          threshold: "1"
+        annotations:
+          summary: "Something slows a cluster down: {{ $labels.object }} on {{ $labels.host }}"
+          description: "A write takes as long as its slowest replica."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
       - alert: SnapshotStoreFullSoon
         expr: "lumeo_snapshot_cow_time_to_full_seconds{quantile=\"0.1\"} < 86400"
         for: 300s

@@ -23,6 +23,8 @@ export interface ClusterNode {
   safeToStop: boolean | null;
   /** What a decommission has still to move. */
   remainingExtents: number | null;
+  /** Whether a client's flush need not wait for its disks. */
+  asyncWal: boolean;
 }
 
 export interface Cluster {

@@ -51,6 +51,7 @@ function NodeLine({ node, path }: Of) {
         <div>
           <Usage label={name} used={space.allocatedBytes} whole={space.validBytes} />
           <p>{t.cluster.allocatedOf(bytes(space.allocatedBytes), bytes(space.validBytes))}</p>
+          {node.asyncWal && <p className="mistake">{t.cluster.asyncWal}</p>}
           {node.disks.map((disk) => (
             <p key={disk.name} className={disk.failure === null ? undefined : 'mistake'}>
               {disk.failure === null ? t.cluster.disk(disk.name, bytes(disk.usedBytes), bytes(disk.capacityBytes)) : t.cluster.failedDisk(disk.name, say(disk.failure))}

@@ -379,6 +379,7 @@ export const en = {
     allocated: 'Allocated',
     allocatedOf: (size: string, whole: string): string => `${size} of ${whole} allocated`,
     disk: (name: string, held: string, size: string): string => `${name} holds ${held} of ${size}`,
+    asyncWal: 'Async WAL: a power cut may lose the last seconds of flushed writes.',
     failedDisk: (name: string, why: string): string => `${name} has failed: ${why}`,
     spaceAbout: (held: string): string => `Counted over all replicas. The disks hold ${held} of data.`,
     failedSpace: (size: string): string => `${size} cannot be used now.`,

@@ -376,6 +376,7 @@ export const zh: Words = {
     allocated: '已分配',
     allocatedOf: (size: string, whole: string): string => `已分配 ${size}，共 ${whole}`,
     disk: (name: string, held: string, size: string): string => `${name} 存有 ${held}，共 ${size}`,
+    asyncWal: '异步 WAL：断电可能丢失最后几秒已刷新的写入。',
     failedDisk: (name: string, why: string): string => `${name} 已故障：${why}`,
     spaceAbout: (held: string): string => `按所有副本合计。磁盘上实际存有 ${held} 数据。`,
     failedSpace: (size: string): string => `有 ${size} 目前无法使用。`,

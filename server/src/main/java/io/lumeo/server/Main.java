@@ -116,6 +116,10 @@ public final class Main {
             "Runs a datanode, which keeps replicas on its disks.",
             () -> new NodeCommand(Peer.Role.DATANODE, stop)),
         new Entry(
+            "cluster verify",
+            "Checks the datanodes of this machine for damage.",
+            () -> new VerifyCommand(console)),
+        new Entry(
             "cluster gateway",
             "Runs a gateway, which serves the cluster's volumes over NBD.",
             () -> new NodeCommand(Peer.Role.GATEWAY, stop)));

@@ -79,6 +79,8 @@ public enum Trouble {
   DISK_FAILED,
   REPLICAS_MISSING,
   REPLICA_DAMAGED,
+  WAL_ASYNC,
+  CLUSTER_SLOW,
   // Only an agent sees these: they need a history or a configuration.
   SNAPSHOT_STORE_FULL_SOON,
   SNAPSHOT_STORE_FILLING_FAST,

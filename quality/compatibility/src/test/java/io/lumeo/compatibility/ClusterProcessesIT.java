@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cluster.node.ClusterFolder;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Repository;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
@@ -31,8 +32,11 @@ class ClusterProcessesIT {
     var shape = new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback());
     var layout = LocalCluster.create(new ClusterFolder(folder), shape);
     var file = folder.resolve("configs/datanode-1.json");
-    Files.writeString(file, Files.readString(file).replaceFirst("\\{", "{\"log_dir\": \"..\","));
-    var log = folder.resolve("datanode-1.log");
+    Files.writeString(
+        file,
+        Files.readString(file)
+            .replaceFirst(
+                "\\{", "{\"log_dir\": \"../logs\", \"api_trusted_addresses\": \"127.0.0.1\","));
     var names =
         Map.of(
             "master-1", "cluster-master", "datanode-1", "datanode", "gateway-1", "cluster-gateway");
@@ -58,17 +62,50 @@ class ClusterProcessesIT {
             .allMatch(line -> line.matches("lumeofs_\\w+_(ms|count) .*"));
       }
 
-      var rotated = Files.move(log, folder.resolve("datanode-1.log.1"));
-      cluster.signal("datanode-1", "USR1");
-      await().atMost(Timeouts.HANG).until(() -> Files.exists(log));
+      var datanode = cluster.process("datanode-1");
+      rotateWhileItLogs(layout.node("datanode-1").endpoint(), datanode.pid());
       for (var node : layout.nodes().reversed()) {
         assertThat(cluster.stop(node.id())).as(node.id()).isZero();
         assertThat(node.dataFolder().resolve("pid")).doesNotExist();
       }
 
-      assertThat(Files.readString(rotated))
-          .containsPattern("(?m)^\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d\\S* info .*has started");
-      assertThat(Files.readString(log)).endsWith("stopped\n");
+      var logged =
+          Tool.named("sh")
+              .run(
+                  "-c", "cd \"$0\" && zcat *.log.2.gz && cat *.log.1 *.log", folder.resolve("logs"))
+              .expectSuccess()
+              .stdout();
+      assertThat(logged)
+          .containsPattern("(?m)^\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d\\S* info .*has started")
+          .endsWith("stopped\n");
+      assertThat(logged.lines())
+          .as("all that standard error has got")
+          .containsExactlyInAnyOrderElementsOf(
+              datanode.output().lines().filter(line -> line.matches("\\d{4}-.*")).toList());
+    }
+  }
+
+  /// Twice, by the rule of the package. Only the folder, the user and systemd are the test's own.
+  private void rotateWhileItLogs(String address, long pid) throws IOException {
+    var log = folder.resolve("logs/datanode-1.log");
+    var rule =
+        Files.readString(Repository.path(Path.of("packaging/logrotate/lumeofs")))
+            .replace("/var/log/lumeofs", folder.resolve("logs").toString())
+            .replace("su lumeo lumeo", "")
+            .replaceFirst("systemctl kill --signal=(\\w+) .*", "kill -$1 " + pid);
+    var file = Files.writeString(folder.resolve("logrotate.conf"), rule);
+    var requests = "http://%s/api/v1/wal/cleanup#[1-1000000]".formatted(address);
+    try (var _ = Tool.named("curl").start("-s", "--rate", "100/s", "-X", "POST", requests)) {
+      for (int round = 0; round < 3; round++) {
+        await()
+            .atMost(Timeouts.HANG)
+            .until(() -> Files.exists(log) && Files.readString(log).contains("wal/cleanup"));
+        if (round < 2) {
+          Tool.named("logrotate")
+              .run("--force", "--state", folder.resolve("rotations"), file)
+              .expectSuccess();
+        }
+      }
     }
   }
 

@@ -57,6 +57,8 @@ class EveryCommandInTheDocsIT {
           .filter(file -> !file.getParent().endsWith("zh-CN")) // the same commands once more
           .map(EveryCommandInTheDocsIT::read)
           .filter(document -> !document.steps().isEmpty())
+          .filter(
+              document -> ClusterCarePagesIT.PAGES.stream().noneMatch(document.file()::endsWith))
           .filter(document -> !ABOUT_HOSTS.contains(String.valueOf(document.file().getFileName())))
           .filter(document -> !document.file().endsWith(UPGRADE))
           .filter(document -> !document.file().endsWith("manual/" + FILES))

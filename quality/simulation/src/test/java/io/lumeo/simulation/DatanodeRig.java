@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -139,6 +140,7 @@ final class DatanodeRig {
     private SimulatedLoop loop;
     private Datanode datanode;
     private boolean nextCallHangs;
+    private UnaryOperator<Datanode.Settings> tuning = UnaryOperator.identity();
 
     private Node(String name, List<Datanode.Disk> disks) {
       this.name = name;
@@ -161,6 +163,12 @@ final class DatanodeRig {
 
     void hangNextCall() {
       nextCallHangs = true;
+    }
+
+    /// Starts it again with these limits.
+    void limit(int writes, int reads) {
+      tuning = settings -> settings.withLimits(writes, reads);
+      crash();
     }
 
     void kill() {
@@ -258,7 +266,7 @@ final class DatanodeRig {
           new Datanode(
               new HangingLoop(loop),
               network.from(name, new Peer(Peer.Role.DATANODE, name), loop),
-              settings,
+              tuning.apply(settings),
               disks);
       network.listen(name, loop, started);
       started.start();

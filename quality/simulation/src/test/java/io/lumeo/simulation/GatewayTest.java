@@ -151,8 +151,10 @@ class GatewayTest {
         service
             .handle(from, request)
             .thenApply(reply ->
-                reply instanceof MasterRequest.Renewed(var leases, var masters, var down, var _)
-                    ? new MasterRequest.Renewed(leases, masters, down, List.of("datanode-2"))
+                reply
+                        instanceof
+                        MasterRequest.Renewed(var leases, var masters, var down, var _, var async)
+                    ? new MasterRequest.Renewed(leases, masters, down, List.of("datanode-2"), async)
                     : reply));
     story.cluster.run(seconds(1));
 

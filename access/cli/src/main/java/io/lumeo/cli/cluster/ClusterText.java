@@ -130,6 +130,7 @@ final class ClusterText {
     return Records.word(node.state())
         + (node.leader() ? ", leader" : "")
         + (mode == null || mode == NodeMode.IN_SERVICE ? "" : ", " + Records.word(mode))
+        + (node.asyncWal() ? ", async WAL" : "")
         + (node.disks().stream().anyMatch(disk -> disk.failure() != null) ? ", disk failed" : "");
   }
 

@@ -56,6 +56,10 @@ public final class ClusterCalls {
     return await(() -> network.call(address, request, ATTEMPT));
   }
 
+  boolean isSelf(String address) {
+    return self.equals(address);
+  }
+
   /// The leader's status; without a leader this master's own, marked as stale.
   ClusterStatus status() throws IOException {
     try {
@@ -64,13 +68,8 @@ public final class ClusterCalls {
       if (e.code() != Code.NOT_LEADER && e.code() != Code.UNREACHABLE) {
         throw e;
       }
-      return ownStatus();
+      return node(self, new AdminRequest.Status(true));
     }
-  }
-
-  /// What this master knows, whether it leads or not.
-  ClusterStatus ownStatus() throws IOException {
-    return node(self, new AdminRequest.Status(true));
   }
 
   private <R> R await(Supplier<CompletableFuture<R>> call) throws IOException {

@@ -32,6 +32,7 @@ record NodeBody(
   record Storage(
       NodeMode mode,
       boolean safeToStop,
+      boolean asyncWal,
       String host,
       String zone,
       int chunkCount,
@@ -72,6 +73,7 @@ record NodeBody(
         new Storage(
             datanode.mode(),
             !cluster.stale() && datanode.safeToStop(),
+            cluster.hasAsyncWal(told.node()),
             told.host(),
             told.zone(),
             datanode.extents(),

@@ -119,10 +119,16 @@ public record NodeRoutes(ClusterCalls calls) {
 
   private NodeBody remove(String node) throws IOException {
     var known = NodeBody.named(calls.leader(new AdminRequest.Status(false)), node);
+    if (calls.isSelf(known.address())) {
+      throw new ClusterException(
+          Code.REFUSED,
+          "%s cannot revoke its own certificate; ask another master to remove it".formatted(node));
+    }
     calls.leader(
         known.role() == Peer.Role.MASTER
             ? new AdminRequest.RemoveMaster(node)
             : new AdminRequest.RemoveNode(node));
+    calls.leader(new AdminRequest.Revoke(new Peer(known.role(), node)));
     calls.leader(new AdminRequest.Revoke(new Peer(known.role(), node)));
     return known;
   }

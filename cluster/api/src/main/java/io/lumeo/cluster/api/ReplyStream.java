@@ -5,12 +5,20 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
 
 /// Sends one [Reply]: its head with the first byte of its body, and in chunks if the length is not
 /// known. A client that stops reading loses its connection.
 final class ReplyStream extends OutputStream {
   /// So much must be taken within the patience.
   private static final int PIECE_BYTES = 256 << 10;
+
+  private static final DateTimeFormatter DATE =
+      DateTimeFormatter.ofPattern("EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
+          .withZone(ZoneOffset.UTC);
 
   private final HttpConnection connection;
   private final Reply reply;
@@ -65,6 +73,7 @@ final class ReplyStream extends OutputStream {
     var head =
         new StringBuilder(
             "HTTP/1.1 %d %s\r\n".formatted(reply.status(), Problem.reason(reply.status())));
+    head.append("Date: " + DATE.format(Instant.now()) + "\r\n");
     reply.headers().forEach((name, value) -> head.append(name + ": " + value + "\r\n"));
     head.append(
         isChunked() ? "Transfer-Encoding: chunked" : "Content-Length: " + reply.lengthBytes());

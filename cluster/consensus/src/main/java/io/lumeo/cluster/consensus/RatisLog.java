@@ -330,18 +330,30 @@ final class RatisLog implements Consensus.Log {
     }
   }
 
-  private void snapshotIfDue() {
-    if (!running || bytesSinceSnapshot < settings.maxLogBytes() / 4) {
-      return;
-    }
+  @Override
+  public CompletableFuture<Long> compact() {
     bytesSinceSnapshot = 0;
     var request =
         SnapshotManagementRequest.newCreate(
             client, self, group, callIds.incrementAndGet(), SNAPSHOT_TIMEOUT.toMillis());
-    loop.when(
-        loop.blocking(() -> server.snapshotManagement(request)),
-        _ -> {},
-        failure -> LOG.log(Level.WARNING, "no snapshot was taken: {0}", failure.getMessage()));
+    return loop.blocking(() -> {
+      var reply = server.snapshotManagement(request);
+      if (!reply.isSuccess()) {
+        throw new ClusterException(
+            ClusterException.Code.BUSY,
+            "no snapshot was taken (%s); ask again later".formatted(reply.getException()));
+      }
+      return reply.getLogIndex();
+    });
+  }
+
+  private void snapshotIfDue() {
+    if (running && bytesSinceSnapshot >= settings.maxLogBytes() / 4) {
+      loop.when(
+          compact(),
+          _ -> {},
+          failure -> LOG.log(Level.WARNING, "the log is not compacted: {0}", failure.getMessage()));
+    }
   }
 
   private static IOException cannotStart(Consensus.Settings settings, Exception failure) {

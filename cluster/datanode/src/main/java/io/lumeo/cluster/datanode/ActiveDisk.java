@@ -42,6 +42,7 @@ final class ActiveDisk {
   private final CompletableFuture<Done> quiet = new CompletableFuture<>();
   private final TreeMap<Long, CompletableFuture<?>> calls = new TreeMap<>();
   private long callCount;
+  private long callNanos;
   private long oldestCall;
   private int stalledBeats;
   private boolean stopping;
@@ -92,6 +93,16 @@ final class ActiveDisk {
   DatanodeStatus.Disk status() {
     return new DatanodeStatus.Disk(
         name(), isPerformance(), capacityBytes(), works() ? disk.store().usedBytes() : 0, failure);
+  }
+
+  Datanode.DiskTimes times() {
+    return new Datanode.DiskTimes(
+        callCount,
+        callNanos,
+        readers.admitted(),
+        readers.waitedNanos(),
+        writers.admitted(),
+        writers.waitedNanos());
   }
 
   <T> CompletableFuture<T> read(Call<T> call) {
@@ -225,13 +236,19 @@ final class ActiveDisk {
     long number = ++callCount;
     var ran = new CompletableFuture<T>();
     calls.put(number, ran);
+    long began = loop.nanos();
     loop.when(
-        loop.blocking(() -> call.on(disk.store())).whenComplete((_, _) -> calls.remove(number)),
+        loop.blocking(() -> call.on(disk.store())).whenComplete((_, _) -> ended(number, began)),
         ran::complete,
         ran::completeExceptionally);
     return Steps.recover(ran, this::failed)
         .whenComplete((_, _) -> noteQuiet())
         .thenCompose(value -> works() ? completedFuture(value) : failedFuture(takenOut()));
+  }
+
+  private void ended(long call, long beganNanos) {
+    calls.remove(call);
+    callNanos += loop.nanos() - beganNanos;
   }
 
   private <T> CompletableFuture<T> failed(ClusterException failed) {

@@ -116,6 +116,19 @@ public final class Datanode implements Service {
       long heartbeats,
       long failedHeartbeats) {}
 
+  /// Where the time of one disk has gone, from the start.
+  ///
+  /// @param calls reads, changes and flushes
+  /// @param readWaitNanos what reads have waited because of [Settings#readThreads]
+  /// @param writeWaitNanos what changes have waited because of [Settings#maxConcurrentWrites]
+  public record DiskTimes(
+      long calls,
+      long callNanos,
+      long reads,
+      long readWaitNanos,
+      long writes,
+      long writeWaitNanos) {}
+
   private final EventLoop loop;
   private final Network network;
   private final Settings settings;
@@ -225,6 +238,22 @@ public final class Datanode implements Service {
         reporter.failedHeartbeats());
   }
 
+  /// Those of the disk of that name.
+  public DiskTimes times(String disk) {
+    return table.disks().stream()
+        .filter(it -> it.name().equals(disk))
+        .findFirst()
+        .orElseThrow()
+        .times();
+  }
+
+  /// Empties the write-ahead log of each disk that works, and has it give freed space back.
+  public CompletableFuture<DatanodeStatus> checkpoint() {
+    var working = table.disks().stream().filter(ActiveDisk::works).toList();
+    return Steps.forAll(working, disk -> disk.apply(ExtentStore::checkpoint))
+        .thenApply(_ -> status());
+  }
+
   static ClusterException stopping() {
     return new ClusterException(Code.UNREACHABLE, "the datanode is stopping; use another replica");
   }
@@ -287,6 +316,7 @@ public final class Datanode implements Service {
       case DatanodeRequest.CheckRows order -> fragments.check(order);
       case ListReplicas list -> reporter.list(list);
       case Inspect inspect -> reporter.inspect(inspect);
+      case DatanodeRequest.Verify(var pid) -> scrubber.verify(table.holding(pid, 0));
       case Scrub scrub -> completedFuture(scrubber.scrub(scrub));
       case Ping(var other) ->
           other == null

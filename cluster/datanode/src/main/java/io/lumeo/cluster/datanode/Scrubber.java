@@ -6,11 +6,13 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest.Scrub;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubProgress;
+import io.lumeo.cluster.protocol.DatanodeRequest.Verified;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.ReplicaState;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.BitSet;
 import java.util.List;
@@ -26,6 +28,8 @@ final class Scrubber {
   /// The pace of the nightly scrub: 5 TiB a day. One that is asked for goes as fast as it can.
   private static final long NIGHTLY_BYTES_PER_SECOND = 64 << 20;
 
+  private static final Duration RECENT = Duration.ofHours(1);
+
   private final EventLoop loop;
   private final Geometry geometry;
   private final ReplicaTable table;
@@ -35,6 +39,7 @@ final class Scrubber {
   private long checkedBytes;
   private long damagedBlocks;
   private @Nullable Instant lastFinished;
+  private long finishedNanos;
 
   Scrubber(EventLoop loop, Geometry geometry, ReplicaTable table) {
     this.loop = loop;
@@ -55,11 +60,32 @@ final class Scrubber {
     return new ScrubProgress(running, checkedBytes, damagedBlocks, lastFinished);
   }
 
+  /// Not if one has just ended, as after the one that cron asks for at 02:00.
   void startNightly() {
-    if (!running) {
+    if (!running && (lastFinished == null || loop.nanos() - finishedNanos > RECENT.toNanos())) {
       limit.set(NIGHTLY_BYTES_PER_SECOND);
       start();
     }
+  }
+
+  /// Proves all blocks of one replica now, and marks it if one is damaged.
+  CompletableFuture<Verified> verify(LocalReplica replica) {
+    var damaged = new BitSet();
+    return replica
+        .mappedBlocks()
+        .thenCompose(blocks ->
+            Steps.forEach(
+                    blocks.stream().iterator(),
+                    block ->
+                        check(replica, block)
+                            .thenApply(sound -> {
+                              damaged.set(block, !sound);
+                              return Done.DONE;
+                            }))
+                .thenApply(_ ->
+                    new Verified(
+                        (long) blocks.cardinality() * geometry.blockBytes(),
+                        damaged.cardinality())));
   }
 
   /// Reads a range again while nothing changes it, and marks the replica if it is damaged.
@@ -99,6 +125,7 @@ final class Scrubber {
       return;
     }
     lastFinished = loop.now();
+    finishedNanos = loop.nanos();
     LOG.log(
         Level.INFO,
         "the scrub has checked %d bytes and found %d damaged blocks"

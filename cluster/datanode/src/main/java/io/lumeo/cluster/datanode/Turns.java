@@ -11,6 +11,9 @@ final class Turns {
   private final ArrayDeque<Runnable> waiting = new ArrayDeque<>(0);
   private int running;
   private boolean admitting;
+  private long admitted;
+  private long waitedNanos;
+  private long changedNanos;
 
   Turns(EventLoop loop, int limit) {
     this.loop = loop;
@@ -20,6 +23,7 @@ final class Turns {
   /// Begins `step` in its turn, which lasts until it has completed.
   <T> CompletableFuture<T> take(Steps.Step<T> step) {
     var result = new CompletableFuture<T>();
+    countWaiting();
     waiting.add(() ->
         loop.when(
             Steps.begin(step),
@@ -39,6 +43,23 @@ final class Turns {
     return running == 0 && waiting.isEmpty();
   }
 
+  /// How many steps have begun.
+  long admitted() {
+    return admitted;
+  }
+
+  /// How long all steps together have waited for their turns.
+  long waitedNanos() {
+    return waitedNanos;
+  }
+
+  /// Called before the queue changes.
+  private void countWaiting() {
+    long now = loop.nanos();
+    waitedNanos += waiting.size() * (now - changedNanos);
+    changedNanos = now;
+  }
+
   private void leave() {
     running--;
     admit();
@@ -49,6 +70,8 @@ final class Turns {
       admitting = true;
       while (running < limit && !waiting.isEmpty()) {
         running++;
+        admitted++;
+        countWaiting();
         waiting.remove().run();
       }
       admitting = false;

@@ -126,7 +126,8 @@ final class ClusterSystem implements StorageSystem {
     var look = look();
     return new CheckResult(
         look.inventory(),
-        ClusterTroubles.of(look.status()).symptoms(advisors.apply(look.inventory())));
+        ClusterTroubles.of(look.status())
+            .symptoms(advisors.apply(look.inventory()), Silences.examine(look.status())));
   }
 
   /// Only of the pool: the figures of volumes change with a scan, and come with the inventory.

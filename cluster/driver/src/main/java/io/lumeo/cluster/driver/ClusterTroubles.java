@@ -10,6 +10,9 @@ import io.lumeo.storage.Trouble;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// What is wrong with a cluster, by its status: a pure function.
 ///
@@ -58,9 +61,11 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
 
   /// The problems as symptoms. Those of single volumes are ruled out: one datanode that is down
   /// would be thousands of alerts.
-  List<Symptom> symptoms(Advisor advisor) {
+  ///
+  /// @param silences why nodes are not heard from, by their names
+  List<Symptom> symptoms(Advisor advisor, Map<String, String> silences) {
     var symptoms = new Symptoms(advisor.inventory());
-    for (var problem : problems) {
+    for (var problem : findings(silences)) {
       symptoms.add(
           problem.trouble(),
           problem.object(),
@@ -74,6 +79,43 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
       }
     }
     return symptoms.all();
+  }
+
+  /// The problems with their reasons, and what is amiss without harming the cluster's health.
+  List<Problem> findings(Map<String, String> silences) {
+    var all = new ArrayList<Problem>();
+    for (var problem : problems) {
+      var reasons =
+          switch (problem.trouble()) {
+            case NODE_DOWN -> Stream.ofNullable(silences.get(problem.object()));
+            case NO_MAJORITY -> silences.values().stream();
+            default -> Stream.<String>empty();
+          };
+      var detail =
+          Stream.concat(Stream.of(problem.detail()), reasons).collect(Collectors.joining("; "));
+      all.add(new Problem(problem.trouble(), problem.object(), detail, problem.remedy()));
+    }
+    for (var datanode : status.datanodes()) {
+      var node = datanode.status().node();
+      if (datanode.up() && silences.containsKey(node)) {
+        all.add(
+            new Problem(
+                Trouble.NODE_DOWN,
+                node,
+                "the heartbeats of %s do not arrive; %s".formatted(node, silences.get(node)),
+                "Mend the way from that datanode to the masters."));
+      }
+      if (status.hasAsyncWal(node)) {
+        all.add(
+            new Problem(
+                Trouble.WAL_ASYNC,
+                node,
+                "%s has its 'wal_sync_mode' set to 'async'".formatted(node),
+                "Set it to 'sync' and restart the datanode, unless the volumes can be made again."));
+      }
+    }
+    all.addAll(Slowness.of(status.vitals()));
+    return all;
   }
 
   private void extents(ClusterStatus.Healing healing) {

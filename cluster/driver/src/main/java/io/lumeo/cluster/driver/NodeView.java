@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// @param volumes how many leases a gateway holds
 /// @param uri what clients of a gateway connect to, with `{name}` for a volume's name
 /// @param version what it ran when it last answered the leader: `0.1.0 (protocol 1.1)`
+/// @param asyncWal whether it is a datanode that is known to have `wal_sync_mode: async`
 public record NodeView(
     String name,
     Peer.Role role,
@@ -37,7 +38,8 @@ public record NodeView(
     @Nullable Integer remainingExtents,
     @Nullable Integer volumes,
     @Nullable String uri,
-    @Nullable String version) {
+    @Nullable String version,
+    boolean asyncWal) {
   /// Whether it answers the leading master.
   public enum State {
     UP,
@@ -75,7 +77,8 @@ public record NodeView(
         null,
         null,
         null,
-        version(name, status));
+        version(name, status),
+        false);
   }
 
   private static NodeView of(ClusterStatus.Datanode datanode, ClusterStatus status) {
@@ -96,7 +99,8 @@ public record NodeView(
         datanode.remainingExtents(),
         null,
         null,
-        version(told.node(), status));
+        version(told.node(), status),
+        status.hasAsyncWal(told.node()));
   }
 
   private static NodeView of(ClusterStatus.Gateway gateway, ClusterStatus status) {
@@ -116,7 +120,8 @@ public record NodeView(
         null,
         gateway.volumes(),
         gateway.uri(),
-        version(gateway.node(), status));
+        version(gateway.node(), status),
+        false);
   }
 
   private static @Nullable String version(String node, ClusterStatus status) {

@@ -126,6 +126,33 @@ public final class AttachedVolume {
     return within(0, 0, this::flushAll);
   }
 
+  /// As [#flush], but leaves out the extents whose replicas are all on datanodes with
+  /// `wal_sync_mode: async`. The gateway keeps their changes until it has flushed them by itself,
+  /// within four heartbeats, so they are lost only if it fails together with those datanodes.
+  public CompletableFuture<Done> flushUnlessAsync() {
+    return within(
+        0,
+        0,
+        () ->
+            around.all(
+                List.copyOf(writers.values()).stream()
+                    .filter(writer -> !around.datanodes().areAllAsync(writer.slot()))
+                    .map(ExtentWriter::flush)
+                    .toList()));
+  }
+
+  /// A [#write] that is as durable as [#flushUnlessAsync] makes it.
+  public CompletableFuture<Done> writeThroughUnlessAsync(long offset, MemorySegment data) {
+    return change(
+        offset,
+        data.byteSize(),
+        MESSAGE_BLOCKS,
+        piece ->
+            new Change.Bytes(
+                data.asSlice(piece.skippedBytes(), piece.lengthBytes()),
+                !around.datanodes().areAllAsync(table.slot(piece.slot()))));
+  }
+
   /// The blocks that hold data, of the extent in this slot.
   public CompletableFuture<BitSet> mappedBlocks(int slot) {
     return within(slot * around.geometry().extentBytes(), 1, () -> reader.mapped(slot));

@@ -20,6 +20,7 @@ final class Datanodes {
   private final Map<String, Long> avoidedUntil = new HashMap<>();
   private List<String> down = List.of();
   private List<String> throttled = List.of();
+  private List<String> asyncWal = List.of();
 
   Datanodes(EventLoop loop, String host, Timings timings) {
     this.loop = loop;
@@ -30,6 +31,7 @@ final class Datanodes {
   void update(MasterRequest.Renewed news) {
     down = news.down();
     throttled = news.throttled();
+    asyncWal = news.asyncWal();
   }
 
   /// Puts a datanode that was slow or silent behind the others for a while.
@@ -49,6 +51,13 @@ final class Datanodes {
   boolean throttles(Slot slot) {
     return !throttled.isEmpty()
         && slot.current().stream().anyMatch(replica -> throttled.contains(replica.node()));
+  }
+
+  /// Whether every replica is on a datanode with `wal_sync_mode: async`.
+  boolean areAllAsync(Slot slot) {
+    return !asyncWal.isEmpty()
+        && !slot.current().isEmpty()
+        && slot.current().stream().allMatch(replica -> asyncWal.contains(replica.node()));
   }
 
   private int distance(Replica replica) {

@@ -39,7 +39,7 @@ public final class GatewayExports implements Exports {
     if (Segment.isHidden(name)) {
       throw new StorageException.NotFound("there is no volume " + name);
     }
-    return new VolumeExport(gateway.attach(name));
+    return new VolumeExport(gateway.attach(name).honouringAsyncWal());
   }
 
   private static String describe(boolean snapshot) {

@@ -32,11 +32,19 @@ public final class ReplicatedVolume implements BlockDevice {
   private final Geometry geometry;
   private final Duration closePatience;
   private final AtomicBoolean closed = new AtomicBoolean();
+  private volatile boolean honoursAsyncWal;
 
   ReplicatedVolume(AttachedVolume volume, Timings timings) {
     this.volume = volume;
     this.geometry = volume.geometry();
     this.closePatience = timings.down();
+  }
+
+  /// Has it follow `wal_sync_mode: async`. That is for clients only: who moves data that was safe
+  /// must know that it is safe again.
+  ReplicatedVolume honouringAsyncWal() {
+    honoursAsyncWal = true;
+    return this;
   }
 
   public String name() {
@@ -73,13 +81,17 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void writeThrough(long offset, MemorySegment source) throws IOException {
     checkChange(offset, source.byteSize());
-    Blocking.await(volume.write(offset, copy(source), true));
+    var data = copy(source);
+    Blocking.await(
+        honoursAsyncWal
+            ? volume.writeThroughUnlessAsync(offset, data)
+            : volume.write(offset, data, true));
   }
 
   @Override
   public void flush() throws IOException {
     check(0, 0);
-    Blocking.await(volume.flush());
+    Blocking.await(honoursAsyncWal ? volume.flushUnlessAsync() : volume.flush());
   }
 
   @Override

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.SpaceProfile;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -60,6 +61,8 @@ final class Administration {
       case AdminRequest.ListExtents list -> read(() -> extents(list));
       case AdminRequest.ListUnreadable(var volume) -> read(() -> salvages.list(volume));
       case AdminRequest.Salvage salvage -> salvages.salvage(salvage);
+      case AdminRequest.ListChunks list -> read(() -> chunks(list));
+      case AdminRequest.GetChunk(var pid) -> read(() -> chunk(pid));
       case AdminRequest.Explain(var volume) -> read(() -> state.explain(volume));
       case AdminRequest.Preview(var change) -> read(() -> state.preview(change));
       case AdminRequest.Status _ -> read(status::get);
@@ -111,6 +114,27 @@ final class Administration {
                 () -> new ClusterException(Code.NOT_FOUND, "there is no volume " + list.volume()));
     return new AdminRequest.Extents(
         state.extentInfos(volume.uuid(), list.first(), Math.clamp(list.limit(), 0, MAX_PAGE)));
+  }
+
+  private AdminRequest.Chunks chunks(AdminRequest.ListChunks list) throws ClusterException {
+    if (state.node(list.node()).isEmpty()) {
+      throw new ClusterException(Code.NOT_FOUND, "there is no datanode " + list.node());
+    }
+    var extents =
+        state.extentsOn(list.node(), list.afterPid(), Math.clamp(list.limit(), 0, MAX_PAGE));
+    return new AdminRequest.Chunks(extents.stream().map(Administration::chunk).toList());
+  }
+
+  private AdminRequest.Chunk chunk(long pid) throws ClusterException {
+    return chunk(
+        state
+            .extent(pid)
+            .orElseThrow(() -> new ClusterException(Code.NOT_FOUND, "there is no extent " + pid)));
+  }
+
+  private static AdminRequest.Chunk chunk(Extent extent) {
+    return new AdminRequest.Chunk(
+        extent.pid(), extent.generation(), extent.replicas(), extent.located(), extent.current());
   }
 
   /// `UNREACHABLE` would send the client on to the other masters.

@@ -5,13 +5,16 @@ import io.lumeo.cluster.metadata.Node;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.Vitals;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Declares datanodes down and up. Silence alone is never enough: a datanode that misses its
@@ -31,6 +34,7 @@ final class FailureDetector {
 
     long heartbeatNanos;
     @Nullable Long incarnation;
+    @Nullable Vitals vitals;
     boolean probing;
     boolean probeFailed;
     boolean deciding;
@@ -47,7 +51,7 @@ final class FailureDetector {
     term.every(timings.heartbeat().dividedBy(2), this::check);
   }
 
-  void heartbeat(DatanodeStatus status) {
+  void heartbeat(DatanodeStatus status, @Nullable Vitals vitals) {
     var node = status.node();
     var contact = contact(node);
     boolean down = term.state().node(node).filter(known -> !known.up()).isPresent();
@@ -55,6 +59,7 @@ final class FailureDetector {
       LOG.log(Level.INFO, () -> "heartbeat from datanode " + node + " at " + status.address());
     }
     contact.incarnation = status.incarnation();
+    contact.vitals = vitals != null && vitals.node().equals(node) ? vitals : null;
     contact.heartbeatNanos = term.nanos();
     heard(contact);
     if (down) {
@@ -75,6 +80,15 @@ final class FailureDetector {
   /// Whether it is up, but its heartbeats do not come.
   boolean isSuspected(String node) {
     return isUp(node) && term.hasPassed(timings.suspect(), contact(node).heartbeatNanos);
+  }
+
+  /// What the datanodes whose heartbeats come have said of themselves, by their names.
+  List<Vitals> vitals() {
+    return contacts.values().stream()
+        .flatMap(contact -> Stream.ofNullable(contact.vitals))
+        .filter(vitals -> isUp(vitals.node()) && !isSuspected(vitals.node()))
+        .sorted(Comparator.comparing(Vitals::node))
+        .toList();
   }
 
   double failureRatio() {

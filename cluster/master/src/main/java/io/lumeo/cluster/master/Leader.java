@@ -15,9 +15,11 @@ import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.Vitals;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// All that a master does while it leads, for one [Term]: it puts the parts together, and hands
 /// each request to the one that answers it.
@@ -97,7 +99,7 @@ final class Leader {
 
   private CompletableFuture<? extends Record> handleNode(Peer from, MasterRequest<?> request) {
     return switch (request) {
-      case MasterRequest.Heartbeat(var status) -> heartbeat(from, status);
+      case MasterRequest.Heartbeat(var status, var vitals) -> heartbeat(from, status, vitals);
       case MasterRequest.Renew renew -> renew(renew);
       case MasterRequest.Acquire acquire -> leases.acquire(acquire);
       case MasterRequest.Release(var lease) -> leases.release(lease);
@@ -110,14 +112,15 @@ final class Leader {
     };
   }
 
-  private CompletableFuture<MasterRequest.Members> heartbeat(Peer from, DatanodeStatus status) {
+  private CompletableFuture<MasterRequest.Members> heartbeat(
+      Peer from, DatanodeStatus status, @Nullable Vitals vitals) {
     if (!from.id().equals(status.node())) {
       return ClusterException.failure(
           Code.DENIED,
           "the heartbeat of datanode %s came with the certificate of %s; correct its node_id"
               .formatted(status.node(), from.id()));
     }
-    detector.heartbeat(status);
+    detector.heartbeat(status, vitals);
     inventories.heartbeat(status);
     return completedFuture(new MasterRequest.Members(masters()));
   }
@@ -128,7 +131,11 @@ final class Leader {
         .renew(request.leases())
         .thenApply(renewed ->
             new MasterRequest.Renewed(
-                renewed, masters(), datanodes(node -> !node.up()), datanodes(Node::throttled)));
+                renewed,
+                masters(),
+                datanodes(node -> !node.up()),
+                datanodes(Node::throttled),
+                detector.vitals().stream().filter(Vitals::asyncWal).map(Vitals::node).toList()));
   }
 
   private List<String> masters() {

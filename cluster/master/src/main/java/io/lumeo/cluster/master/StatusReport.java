@@ -7,6 +7,7 @@ import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Segment;
+import io.lumeo.cluster.protocol.Vitals;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,6 +38,7 @@ final class StatusReport {
   private final List<String> attention = new ArrayList<>();
   private List<String> unreadableVolumes = List.of();
   private List<String> overdue = List.of();
+  private List<Vitals> vitals = List.of();
 
   StatusReport(Master.Settings settings, ClusterState state, ReplicatedLog.Status masters) {
     this.settings = settings;
@@ -57,6 +59,7 @@ final class StatusReport {
   }
 
   ClusterStatus current(Sources leader) {
+    vitals = leader.detector().vitals();
     var mending = leader.mending();
     var repair = leader.repair();
     var lost = mending.lostExtents();
@@ -211,7 +214,8 @@ final class StatusReport {
         state.space(),
         healing,
         List.copyOf(attention),
-        List.of());
+        List.of(),
+        vitals);
   }
 
   static List<ClusterStatus.Wait> tally(Stream<String> reasons) {

@@ -59,6 +59,12 @@ public final class AdminClient implements AutoCloseable {
     return opened;
   }
 
+  /// A client with the certificate of a node, for a command on that node's machine. It renews
+  /// nothing: the node does.
+  public static AdminClient ofNode(Path certificates, List<String> masters) throws IOException {
+    return new AdminClient(Credentials.load(certificates), masters);
+  }
+
   /// Replaces the addresses of the masters in a folder.
   public static void setMasters(Path dir, List<String> masters) throws IOException {
     new CredentialsFolder(dir).write(MASTERS, String.join("\n", masters) + "\n");

@@ -117,7 +117,7 @@ final class Client {
         }
       }
     } catch (IOException | InterruptedException e) {
-      fail(reason(e));
+      fail(explained(e));
     } catch (RuntimeException | Error bug) {
       loop.fatal(bug);
     }
@@ -161,7 +161,7 @@ final class Client {
         }
       }
     } catch (IOException e) {
-      fail(reason(e));
+      fail(explained(e));
     } catch (RuntimeException | Error bug) {
       loop.fatal(bug);
     }
@@ -204,6 +204,10 @@ final class Client {
   private ClusterException unreachable(String why) {
     return new ClusterException(
         ClusterException.Code.UNREACHABLE, "%s cannot be reached: %s".formatted(address, why));
+  }
+
+  private String explained(Exception e) {
+    return Blame.of(e, socket.isConnected()).map(blame -> blame.after(reason(e))).orElse(reason(e));
   }
 
   static String reason(Exception e) {

@@ -8,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /// Opens the replicated log of a master. A service, because the library behind it cannot be a Java
@@ -46,5 +47,11 @@ public interface Consensus {
 
   /// An open log. Closing it hands leadership over; the event loop must still be running, and the
   /// caller must not be on it.
-  interface Log extends ReplicatedLog, Closeable {}
+  interface Log extends ReplicatedLog, Closeable {
+    /// Takes a snapshot now, after which the whole segments before it are dropped. Called on the
+    /// loop.
+    ///
+    /// @return the index of the last entry that the snapshot covers
+    CompletableFuture<Long> compact();
+  }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.api.DatanodeRoutes;
 import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.datanode.Datanode.Counters;
 import io.lumeo.cluster.network.CertificateUpkeep;
@@ -8,6 +9,7 @@ import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.TlsNetwork;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.store.CachedStore;
 import io.lumeo.cluster.store.ExtentStore;
 import io.lumeo.cluster.store.LoggedStore;
 import java.io.IOException;
@@ -25,9 +27,18 @@ final class DatanodeWiring implements NodeReport {
 
   private final Datanode datanode;
   private final HeartbeatWatch heartbeats;
+  private final List<Datanode.Disk> disks;
+  private final boolean asyncWal;
   private final SlidingMinute<Counters> recent;
 
-  private DatanodeWiring(EventLoop loop, Datanode datanode, HeartbeatWatch heartbeats) {
+  private DatanodeWiring(
+      EventLoop loop,
+      Datanode datanode,
+      HeartbeatWatch heartbeats,
+      List<Datanode.Disk> disks,
+      boolean asyncWal) {
+    this.disks = disks;
+    this.asyncWal = asyncWal;
     this.datanode = datanode;
     this.heartbeats = heartbeats;
     recent = new SlidingMinute<>(loop, datanode::counters);
@@ -37,15 +48,16 @@ final class DatanodeWiring implements NodeReport {
   static void start(Node node, Credentials credentials, NodeConfiguration.DatanodeRole role)
       throws IOException {
     var configuration = node.configuration();
-    var disks = openDisks(node, role.disks());
+    var disks = openDisks(node, role.disks(), role.readCacheBytes() / role.disks().size());
     var loop = node.openLoop();
     var network =
         new HeartbeatWatch(
             loop, node.own(new TlsNetwork(loop, credentials)), configuration.timings());
+    var vitals = new VitalsReporter(loop, network, configuration.id(), role.asyncWal());
     var datanode =
         new Datanode(
             loop,
-            network,
+            vitals,
             new Datanode.Settings(
                 configuration.id(),
                 configuration.endpoint(),
@@ -58,23 +70,30 @@ final class DatanodeWiring implements NodeReport {
                 role.readThreads()),
             disks);
     loop.execute(() -> {
+      disks.forEach(disk -> vitals.watch(disk.name(), () -> datanode.times(disk.name())));
       datanode.start();
       CertificateUpkeep.start(loop, network, credentials, configuration.masters());
     });
     node.listen(
-        loop, credentials, datanode, new DatanodeWiring(loop, datanode, network), List.of());
+        loop,
+        credentials,
+        datanode,
+        new DatanodeWiring(loop, datanode, network, disks, role.asyncWal()),
+        new DatanodeRoutes(loop, datanode, datanode::checkpoint).routes());
     node.atStop(datanode::stop);
   }
 
   /// A disk that cannot be opened is left out, and the masters repair what it held.
-  private static List<Datanode.Disk> openDisks(Node node, List<NodeConfiguration.Disk> wanted)
-      throws IOException {
+  private static List<Datanode.Disk> openDisks(
+      Node node, List<NodeConfiguration.Disk> wanted, long cacheBytes) throws IOException {
     var disks = new ArrayList<Datanode.Disk>();
     for (var disk : wanted) {
       try {
-        disks.add(
-            new Datanode.Disk(
-                disk.name(), disk.performance(), node.own(open(node.configuration(), disk))));
+        var store = node.own(open(node.configuration(), disk));
+        if (cacheBytes >= CachedStore.MIN_BYTES) {
+          store = node.own(new CachedStore(store, Geometry.STANDARD, cacheBytes));
+        }
+        disks.add(new Datanode.Disk(disk.name(), disk.performance(), store));
       } catch (IOException e) {
         if (disks.isEmpty() && disk.equals(wanted.getLast())) {
           throw e;
@@ -137,6 +156,9 @@ final class DatanodeWiring implements NodeReport {
     }
     metrics.gauges("disk_usage_percent", "How full a disk is.", "disk", usage);
     metrics.gauges("disk_failed", "1 for a disk that was taken out.", "disk", failed);
+    metrics.gauge(
+        "wal_async", "1 if a client's flush need not wait for its disks.", asyncWal ? 1 : 0);
+    measureCaches(metrics);
     var total = datanode.counters();
     metrics.gauge("chunk_count", "The replicas of extents that it holds.", total.replicas());
     metrics.gauge(
@@ -157,5 +179,18 @@ final class DatanodeWiring implements NodeReport {
         "io_latency_ms",
         "The mean time of a read, write or flush, over a minute.",
         recent.ratio(Counters::requestNanos, Counters::requests) / 1e6);
+  }
+
+  private void measureCaches(Metrics metrics) {
+    long hits = 0;
+    long misses = 0;
+    for (var disk : disks) {
+      if (disk.store() instanceof CachedStore cached) {
+        hits += cached.counts().hits();
+        misses += cached.counts().misses();
+      }
+    }
+    metrics.counter("read_cache_hits_total", "Small reads that the read cache answered.", hits);
+    metrics.counter("read_cache_misses_total", "Small reads that it did not.", misses);
   }
 }

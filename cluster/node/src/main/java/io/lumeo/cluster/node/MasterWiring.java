@@ -1,10 +1,13 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.api.ChunkRoutes;
 import io.lumeo.cluster.api.ClusterCalls;
+import io.lumeo.cluster.api.ClusterRoutes;
 import io.lumeo.cluster.api.ErasureRoutes;
 import io.lumeo.cluster.api.FileRoutes;
 import io.lumeo.cluster.api.NodeRoutes;
+import io.lumeo.cluster.api.RaftRoutes;
 import io.lumeo.cluster.api.Route;
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.MasterStateMachine;
@@ -81,11 +84,18 @@ final class MasterWiring implements NodeReport {
             loop, authority, credentials, master::spendToken, versions.addedTo(master));
     var calls = new ClusterCalls(loop, network, configuration.endpoint());
     node.listen(
-        loop, credentials, service, new MasterWiring(log, master, raft.state()), routes(calls));
+        loop,
+        credentials,
+        service,
+        new MasterWiring(log, master, raft.state()),
+        routes(calls, new RaftRoutes(loop, log)));
   }
 
-  private static List<Route> routes(ClusterCalls calls) {
+  private static List<Route> routes(ClusterCalls calls, RaftRoutes raft) {
     var routes = new ArrayList<Route>();
+    routes.addAll(raft.routes());
+    routes.addAll(new ClusterRoutes(calls).routes());
+    routes.addAll(new ChunkRoutes(calls).routes());
     routes.addAll(new NodeRoutes(calls).routes());
     routes.addAll(new ErasureRoutes(calls).routes());
     routes.addAll(new FileRoutes(calls).routes());

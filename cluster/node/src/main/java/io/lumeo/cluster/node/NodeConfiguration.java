@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 /// @param joinToken needed until the node has its certificate
 /// @param logFolder null if it logs to standard error only
 /// @param apiTrustedAddresses IP addresses whose requests to the REST API need no certificate
-/// @param notes what the operator is to be told of it at each start
 public record NodeConfiguration(
     String id,
     String address,
@@ -36,10 +35,12 @@ public record NodeConfiguration(
     @Nullable String joinToken,
     Timings timings,
     Role role,
-    List<String> apiTrustedAddresses,
-    List<String> notes) {
+    List<String> apiTrustedAddresses) {
   private static final int MAX_PORT = 65_535;
   private static final int MAX_THREADS = 10_000;
+
+  /// The index of so much takes a fifth of a datanode's heap.
+  private static final long MAX_CACHE_BYTES = 16L << 30;
 
   /// The settings that only one role has.
   public sealed interface Role {}
@@ -52,8 +53,16 @@ public record NodeConfiguration(
   ///
   /// @param maxConcurrentWrites on one disk
   /// @param readThreads of one disk
+  /// @param readCacheBytes shared out evenly among the disks; 0 for no cache
+  /// @param asyncWal whether the flush of an NBD client need not wait for these disks
   public record DatanodeRole(
-      String zone, List<Disk> disks, int maxConcurrentWrites, int readThreads) implements Role {}
+      String zone,
+      List<Disk> disks,
+      int maxConcurrentWrites,
+      int readThreads,
+      long readCacheBytes,
+      boolean asyncWal)
+      implements Role {}
 
   /// The settings of a gateway.
   ///
@@ -99,10 +108,24 @@ public record NodeConfiguration(
               case GATEWAY -> gateway(keys, data);
               case ADMIN, ANONYMOUS -> throw new IllegalArgumentException(role + " is no node");
             },
-            keys.ipAddresses("api_trusted_addresses"),
-            role == Peer.Role.DATANODE ? ignored(keys) : List.of());
+            keys.ipAddresses("api_trusted_addresses"));
     keys.finish();
     return configuration;
+  }
+
+  /// The settings that give a promise up, of which the operator is told at each start.
+  public List<String> notes() {
+    var notes = new ArrayList<String>();
+    if (role instanceof DatanodeRole datanode && datanode.asyncWal()) {
+      notes.add(
+          "'wal_sync_mode' is async: a power cut of the whole cluster may lose the last seconds of flushed writes");
+    }
+    if (!apiTrustedAddresses.isEmpty()) {
+      notes.add(
+          "whoever can connect from %s is an administrator of the REST API"
+              .formatted(String.join(", ", apiTrustedAddresses)));
+    }
+    return notes;
   }
 
   /// Who it is to the others.
@@ -162,9 +185,14 @@ public record NodeConfiguration(
   }
 
   private static DatanodeRole datanode(Keys keys, Path data) throws StorageException {
-    if (!keys.text("wal_sync_mode").orElse("sync").equals("sync")) {
+    var mode = keys.text("wal_sync_mode").orElse("sync");
+    if (!mode.equals("sync") && !mode.equals("async")) {
+      throw keys.wrong("wal_sync_mode", "must be 'sync' or 'async', not '%s'".formatted(mode));
+    }
+    long cacheBytes = keys.size("read_cache_size", 0, 0);
+    if (cacheBytes > MAX_CACHE_BYTES) {
       throw keys.wrong(
-          "wal_sync_mode", "can only be 'sync': a flush is never answered before the disk has it");
+          "read_cache_size", "can be at most 16G; the kernel caches with the rest of the memory");
     }
     var disks = new ArrayList<Disk>();
     for (var disk : keys.blocks("disks")) {
@@ -184,14 +212,9 @@ public record NodeConfiguration(
         keys.text("zone").orElse("default"),
         List.copyOf(disks),
         (int) keys.number("max_concurrent_writes", 1, MAX_THREADS, Datanode.Settings.DEFAULT_LIMIT),
-        (int) keys.number("read_threads", 1, MAX_THREADS, Datanode.Settings.DEFAULT_LIMIT));
-  }
-
-  /// A key that operators know, and that has nothing to set here.
-  private static List<String> ignored(Keys keys) throws StorageException {
-    return keys.size("read_cache_size", 0, -1) < 0
-        ? List.of()
-        : List.of("'read_cache_size' has no effect: reads are cached by the kernel");
+        (int) keys.number("read_threads", 1, MAX_THREADS, Datanode.Settings.DEFAULT_LIMIT),
+        cacheBytes,
+        mode.equals("async"));
   }
 
   private static GatewayRole gateway(Keys keys, Path data) throws StorageException {

@@ -42,7 +42,7 @@ final class SlidingMinute<T> {
     return increase(counter) / Math.max(1, increase(steps));
   }
 
-  private double increase(ToLongFunction<T> counter) {
+  double increase(ToLongFunction<T> counter) {
     return (double)
         (counter.applyAsLong(counters.get()) - counter.applyAsLong(samples.getFirst().counters()));
   }

@@ -55,7 +55,7 @@ class NodeConfigurationTest {
             max_concurrent_writes: 100
             read_threads: 8
             read_cache_size: 1073741824
-            wal_sync_mode: sync
+            wal_sync_mode: async
             zone: east
             disks:
               - {name: big, path: /disks/big, capacity: 4T}
@@ -64,16 +64,13 @@ class NodeConfigurationTest {
 
     assertThat(datanode.masters()).containsExactly("m1:9000", "m2:9000");
     assertThat(datanode.timings().heartbeat()).hasSeconds(1);
-    assertThat(datanode.notes())
-        .singleElement()
-        .asString()
-        .contains("'read_cache_size' has no effect");
+    assertThat(datanode.notes()).singleElement().asString().contains("may lose the last seconds");
     var disks =
         List.of(
             new NodeConfiguration.Disk("big", Path.of("/disks/big"), 4L << 40, false),
             new NodeConfiguration.Disk("fast", Path.of("/data/fast"), 0, true));
     assertThat(datanode.role())
-        .isEqualTo(new NodeConfiguration.DatanodeRole("east", disks, 100, 8));
+        .isEqualTo(new NodeConfiguration.DatanodeRole("east", disks, 100, 8, 1 << 30, true));
   }
 
   @ParameterizedTest
@@ -85,7 +82,9 @@ class NodeConfigurationTest {
           DATANODE | adress: a                          | 'adress' is not a key; did you mean 'address'?
           DATANODE | election_timeout: 500              | 'election_timeout' is not a key here; these are: address,
           DATANODE | port: 70000                        | 'port' must be a whole number from 1 to 65535, not 70000
-          DATANODE | wal_sync_mode: async               | 'wal_sync_mode' can only be 'sync'
+          DATANODE | wal_sync_mode: never               | 'wal_sync_mode' must be 'sync' or 'async'
+          DATANODE | read_cache_size: 17G               | 'read_cache_size' can be at most 16G
+          MASTER   | api_trusted_addresses: localhost   | must be IP addresses
           DATANODE | disks: [{path: /d}]                | 'name' is missing
           DATANODE | disks: [{name: a}, {name: a}]      | that of another disk
           DATANODE | disks: [{name: a, capacity: much}] | 'capacity' must be a size of at least 64

@@ -167,7 +167,7 @@ class NodeTest {
         Records.with(
             LocalCluster.create(new ClusterFolder(folder), shape).node("datanode-1"),
             "role",
-            new NodeConfiguration.DatanodeRole("z", List.of(disk), 1, 1));
+            new NodeConfiguration.DatanodeRole("z", List.of(disk), 1, 1, 0, false));
     Node.start(datanode, _ -> {}).close();
 
     Files.move(disk.folder(), folder.resolve("unmounted"));

@@ -56,6 +56,22 @@ public sealed interface AdminRequest<R extends Record> extends Request<R> {
     public static final int MOST_PIDS = 1000;
   }
 
+  /// A page of the extents that a datanode must hold, ascending by pid.
+  record ListChunks(String node, long afterPid, int limit) implements AdminRequest<Chunks> {}
+
+  record GetChunk(long pid) implements AdminRequest<Chunk> {}
+
+  record Chunks(List<Chunk> chunks) {}
+
+  /// An extent by itself, whichever volumes refer to it.
+  ///
+  /// @param generation 0 if it was never written
+  /// @param replicas how many it should have
+  /// @param located the datanodes that must hold a replica
+  /// @param current those of them that are up to date
+  record Chunk(
+      long id, long generation, int replicas, List<String> located, List<String> current) {}
+
   /// What a volume costs and why, and what a snapshot, a clone, a deletion or a lost disk would
   /// change.
   record Explain(String volume) implements AdminRequest<Explanation> {}

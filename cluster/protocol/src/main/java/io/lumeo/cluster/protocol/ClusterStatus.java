@@ -1,12 +1,14 @@
 package io.lumeo.cluster.protocol;
 
 import java.util.List;
+import java.util.Optional;
 
 /// The state of a cluster for people. Sizes are bytes, over all replicas.
 ///
 /// @param stale whether it comes from a master that could not confirm that it leads
 /// @param attention what needs an operator, the most urgent first, each with what to do
 /// @param versions what the nodes ran when they last answered the leader; empty if it is stale
+/// @param vitals of the datanodes whose heartbeats reach the leader
 public record ClusterStatus(
     String uuid,
     boolean stale,
@@ -18,7 +20,18 @@ public record ClusterStatus(
     Space space,
     Healing healing,
     List<String> attention,
-    List<Version> versions) {
+    List<Version> versions,
+    List<Vitals> vitals) {
+  /// Those of one datanode.
+  public Optional<Vitals> vitals(String node) {
+    return vitals.stream().filter(each -> each.node().equals(node)).findFirst();
+  }
+
+  /// Whether a datanode is known to have `wal_sync_mode: async`.
+  public boolean hasAsyncWal(String node) {
+    return vitals(node).filter(Vitals::asyncWal).isPresent();
+  }
+
   public record Version(String node, Software software) {}
 
   /// A datanode.

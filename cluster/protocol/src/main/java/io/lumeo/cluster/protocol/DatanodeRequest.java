@@ -254,6 +254,11 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   /// @param other null, or the address of another datanode that the receiver is to ask
   record Ping(@Nullable String other) implements DatanodeRequest<Done> {}
 
+  /// Proves every checksum of one replica, and answers when that is done.
+  record Verify(long pid) implements DatanodeRequest<Verified> {}
+
+  record Verified(long checkedBytes, long damagedBlocks) {}
+
   /// Tells how far the scrub is, which proves every checksum.
   record Scrub(ScrubAction action) implements DatanodeRequest<ScrubProgress> {}
 

@@ -1,11 +1,18 @@
 package io.lumeo.cluster.protocol;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// What datanodes and gateways ask of the leading master. All are idempotent. Those with a lease
 /// fail with `LEASE_LOST` if it has ended.
 public sealed interface MasterRequest<R extends Record> extends Request<R> {
-  record Heartbeat(DatanodeStatus status) implements MasterRequest<Members> {}
+  /// A datanode's sign of life.
+  record Heartbeat(DatanodeStatus status, @Nullable Vitals vitals)
+      implements MasterRequest<Members> {
+    public Heartbeat(DatanodeStatus status) {
+      this(status, null);
+    }
+  }
 
   /// The reply to a heartbeat.
   ///
@@ -28,8 +35,13 @@ public sealed interface MasterRequest<R extends Record> extends Request<R> {
   /// @param leases those that are renewed; the others are lost
   /// @param down the datanodes that are declared down
   /// @param throttled the datanodes whose performance tier asks writers to slow down
+  /// @param asyncWal the datanodes for whose disks a client's flush need not wait
   record Renewed(
-      List<Attachment> leases, List<String> masters, List<String> down, List<String> throttled) {}
+      List<Attachment> leases,
+      List<String> masters,
+      List<String> down,
+      List<String> throttled,
+      List<String> asyncWal) {}
 
   /// Takes the lease of a volume. Fails with `BUSY` while another gateway's lease lasts, or the
   /// extents that one left open are being recovered. None is open when a lease is granted.

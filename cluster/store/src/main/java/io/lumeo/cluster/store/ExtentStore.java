@@ -31,6 +31,7 @@ public interface ExtentStore extends Closeable {
 
   void delete(long pid) throws IOException;
 
+  /// A read of a block or more proves what the disk holds now; a smaller one may come from a cache.
   void read(long pid, long offset, MemorySegment target) throws IOException;
 
   /// Writing or punching a whole block mends it if it was damaged.
@@ -43,6 +44,11 @@ public interface ExtentStore extends Closeable {
 
   /// Callers that wait at the same time share one write to the disk.
   void flush() throws IOException;
+
+  /// Flushes, empties the log if it has one, and gives the space of freed blocks back.
+  default void checkpoint() throws IOException {
+    flush();
+  }
 
   /// The blocks of an extent that hold data.
   BitSet mappedBlocks(long pid) throws IOException;

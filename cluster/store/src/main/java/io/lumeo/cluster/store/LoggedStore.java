@@ -329,6 +329,11 @@ public final class LoggedStore implements ExtentStore {
     transactions.flush();
   }
 
+  @Override
+  public void checkpoint() throws IOException {
+    transactions.checkpoint();
+  }
+
   // The store
 
   @Override

@@ -401,6 +401,14 @@ public final class Rules {
           warningCheck(
               "A replica fails its checksums and is not mended yet: {object} on {host}",
               "Damaged blocks are never returned, and are lost if no other replica has them.");
+      case WAL_ASYNC ->
+          noteCheck(
+              "Flushes do not wait for the disks of a datanode: {object} on {host}",
+              "A power cut of the whole cluster may lose the last seconds of flushed writes, and damage file systems.");
+      case CLUSTER_SLOW ->
+          noteCheck(
+              "Something slows a cluster down: {object} on {host}",
+              "A write takes as long as its slowest replica.");
       // Such snapshots live for hours: a week's horizon would alert on ones gone tomorrow.
       case SNAPSHOT_STORE_FULL_SOON ->
           fullSoon(Metric.SNAPSHOT_COW_TIME_TO_FULL_SECONDS, DAY)

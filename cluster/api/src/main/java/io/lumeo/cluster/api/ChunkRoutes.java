@@ -1,0 +1,90 @@
+package io.lumeo.cluster.api;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The routes of a master about single extents, which this API calls chunks.
+public record ChunkRoutes(ClusterCalls calls) {
+  private static final int PAGE = 1000;
+
+  /// A page of chunks.
+  ///
+  /// @param nextAfter what to give as `after` for the next page; null on the last
+  record Page(List<AdminRequest.Chunk> chunks, @Nullable Long nextAfter) {}
+
+  /// What a look at each current replica of a chunk has found.
+  ///
+  /// @param repairing whether a replica is missing, damaged or silent. The leader mends or replaces
+  ///   it from the others
+  record Repair(long chunkId, boolean repairing, List<Checked> replicas) {}
+
+  /// One replica.
+  ///
+  /// @param failure why it could not be checked, or null
+  record Checked(String nodeId, long checkedBytes, long damagedBlocks, @Nullable String failure) {}
+
+  public List<Route> routes() {
+    return List.of(
+        Route.admin(
+                "GET",
+                "/api/v1/chunks",
+                "The chunks of a datanode, ascending by id.",
+                Page.class,
+                this::list)
+            .withQuery("node", "The datanode; required.")
+            .withQuery("after", "The next_after of the page before.")
+            .withQuery("limit", "How many: 1 to 1000, by default 1000."),
+        Route.admin(
+            "POST",
+            "/api/v1/chunks/{id}/repair",
+            "Proves the checksums of each replica of a chunk now. What is damaged is mended from another.",
+            Repair.class,
+            request -> repair(ApiRequest.number("id", request.path("id"), 1, Long.MAX_VALUE))));
+  }
+
+  private Page list(ApiRequest request) throws IOException {
+    var node =
+        request
+            .query("node")
+            .orElseThrow(() ->
+                new ClusterException(Code.INVALID, "name a datanode, as in ?node=datanode-1"));
+    int limit = (int) request.number("limit", 1, PAGE, PAGE);
+    long after = request.number("after", 0, Long.MAX_VALUE, 0);
+    var chunks = calls.leader(new AdminRequest.ListChunks(node, after, limit)).chunks();
+    return new Page(chunks, chunks.size() < limit ? null : chunks.getLast().id());
+  }
+
+  private Repair repair(long id) throws IOException {
+    var chunk = calls.leader(new AdminRequest.GetChunk(id));
+    if (chunk.generation() == 0) {
+      return new Repair(id, false, List.of()); // never written, so no datanode has it
+    }
+    var status = calls.status();
+    var replicas = new ArrayList<Checked>();
+    for (var node : chunk.current()) {
+      try {
+        var address = NodeRoutes.datanode(status, node).status().address();
+        var found = calls.node(address, new DatanodeRequest.Verify(id));
+        replicas.add(new Checked(node, found.checkedBytes(), found.damagedBlocks(), null));
+      } catch (ClusterException e) {
+        replicas.add(new Checked(node, 0, 0, e.getMessage()));
+      }
+    }
+    if (replicas.stream().allMatch(replica -> replica.failure() != null)) {
+      throw new ClusterException(
+          Code.UNREACHABLE,
+          "no replica of chunk %d can be read, so there is none to repair from; start one of %s"
+              .formatted(id, chunk.current()));
+    }
+    boolean whole =
+        replicas.size() >= chunk.replicas()
+            && replicas.stream().allMatch(it -> it.failure() == null && it.damagedBlocks() == 0);
+    return new Repair(id, !whole, replicas);
+  }
+}

@@ -1,0 +1,50 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.network.NodeProbe;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/// Asks the nodes that the masters do not hear from why that is, all at once.
+final class Silences {
+  private static final Duration PATIENCE = Duration.ofSeconds(2);
+
+  /// Where more are silent, the first few tell the reason.
+  private static final int MOST_NODES = 16;
+
+  private Silences() {}
+
+  /// The reason of each node that gives one, by its name. Blocks for some seconds at most.
+  static Map<String, String> examine(ClusterStatus status) {
+    var probe = new NodeProbe(status.uuid(), InstantSource.system(), PATIENCE);
+    var reasons = new ConcurrentSkipListMap<String, String>();
+    NodeView.all(status).stream()
+        .filter(node -> isSilent(node, status))
+        .limit(MOST_NODES)
+        .map(node ->
+            CompletableFuture.runAsync(
+                () ->
+                    probe
+                        .examine(node.name(), node.address())
+                        .ifPresent(why -> reasons.put(node.name(), why)),
+                Thread::startVirtualThread))
+        .toList()
+        .forEach(CompletableFuture::join);
+    return new TreeMap<>(reasons);
+  }
+
+  /// A datanode that answers probes stays up without heartbeats, but then has no vitals.
+  private static boolean isSilent(NodeView node, ClusterStatus status) {
+    if (status.stale()) {
+      return node.role() == Peer.Role.MASTER && node.state() != NodeView.State.UP;
+    }
+    return node.state() == NodeView.State.DOWN
+        || (node.mode() == NodeMode.IN_SERVICE && status.vitals(node.name()).isEmpty());
+  }
+}

@@ -1,0 +1,59 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.storage.Records;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.security.cert.CertPathValidatorException;
+import java.util.Optional;
+import javax.net.ssl.SSLHandshakeException;
+
+/// What is at fault when a node cannot be reached.
+enum Blame {
+  ADDRESS,
+  PORT,
+  FIREWALL,
+  CLOCK,
+  CERTIFICATE;
+
+  /// What a failure to connect points to, if to anything.
+  ///
+  /// @param connected whether TCP had been established
+  static Optional<Blame> of(Exception failure, boolean connected) {
+    return Optional.ofNullable(
+        switch (failure) {
+          case UnknownHostException _, NoRouteToHostException _ -> ADDRESS;
+          case ConnectException _ -> PORT;
+          case SocketTimeoutException _ when !connected -> FIREWALL;
+          case SSLHandshakeException _ when isNotYetValid(failure) -> CLOCK;
+          case SSLHandshakeException _
+              when String.valueOf(failure.getMessage()).contains("certificate") ->
+              CERTIFICATE;
+          default -> null;
+        });
+  }
+
+  /// `why`, and what to look at.
+  String after(String why) {
+    var hint =
+        switch (this) {
+          case ADDRESS -> "its 'address' must lead to its machine";
+          case PORT -> "it must run, and listen there by its 'listen' and 'port'";
+          case FIREWALL -> "packets are dropped, or its machine is off";
+          case CLOCK -> "certificates need the right date on both machines";
+          case CERTIFICATE ->
+              "both need a valid one of this cluster, which a new 'join_token' gives";
+        };
+    return "%s; check the %s: %s".formatted(why, Records.word(this), hint);
+  }
+
+  private static boolean isNotYetValid(Throwable failure) {
+    for (var cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof CertPathValidatorException refusal) {
+        return refusal.getReason() == CertPathValidatorException.BasicReason.NOT_YET_VALID;
+      }
+    }
+    return false;
+  }
+}

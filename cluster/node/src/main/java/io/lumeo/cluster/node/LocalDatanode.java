@@ -1,0 +1,96 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
+import io.lumeo.cluster.protocol.DatanodeRequest.ScrubProgress;
+import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.storage.RetryWindow;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongConsumer;
+
+/// A running datanode, asked from its own machine with its own certificate. That takes neither an
+/// administrator's credentials nor the masters. For use by one thread.
+public final class LocalDatanode implements AutoCloseable {
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration PAUSE = Duration.ofMillis(200);
+  private static final Duration FOR_EVER = Duration.ofDays(36_500);
+  private static final int PAGE = 1000;
+
+  private final NodeConfiguration configuration;
+  private final AdminClient client;
+
+  /// Reads its certificate.
+  public LocalDatanode(NodeConfiguration configuration) throws IOException {
+    this.configuration = configuration;
+    this.client = AdminClient.ofNode(configuration.certificates(), configuration.masters());
+  }
+
+  /// Has it prove every checksum, and waits for that.
+  ///
+  /// @param progress is told how many bytes are checked
+  /// @throws ClusterException `UNREACHABLE` if it does not run, or the scrub ends before its end
+  public ScrubProgress scrub(LongConsumer progress) throws IOException {
+    var first = ask(new DatanodeRequest.Scrub(ScrubAction.START));
+    var last = first;
+    var window = new RetryWindow(FOR_EVER, PAUSE);
+    while (last.running() && window.goesOn()) {
+      last = ask(new DatanodeRequest.Scrub(ScrubAction.NONE));
+      progress.accept(last.checkedBytes());
+    }
+    // One with nothing to read has ended at once.
+    if (last.lastFinished() == null
+        || (first.running() && Objects.equals(last.lastFinished(), first.lastFinished()))) {
+      throw new ClusterException(
+          ClusterException.Code.UNREACHABLE,
+          "the scrub of %s was stopped, or the datanode restarted; verify it again"
+              .formatted(configuration.id()));
+    }
+    return last;
+  }
+
+  /// The damage that it knows of, a clause for each kind: disks that do not work, and replicas that
+  /// are not mended yet.
+  public List<String> knownDamage() throws IOException {
+    var status = ask(new DatanodeRequest.Inspect(List.of())).status();
+    var damage = new ArrayList<String>();
+    for (var wanted : ((NodeConfiguration.DatanodeRole) configuration.role()).disks()) {
+      var disk = status.disks().stream().filter(it -> it.name().equals(wanted.name())).findFirst();
+      if (disk.isEmpty() || disk.get().failure() != null) {
+        damage.add("disk %s does not work".formatted(wanted.name()));
+      }
+    }
+    long damaged = damagedReplicas(status.incarnation());
+    if (damaged > 0) {
+      damage.add("replicas not mended yet: " + damaged);
+    }
+    return damage;
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+
+  private long damagedReplicas(long incarnation) throws IOException {
+    long damaged = 0;
+    for (long after = 0; ; ) {
+      var page = ask(new DatanodeRequest.ListReplicas(incarnation, 0, after, PAGE)).replicas();
+      damaged += page.stream().filter(replica -> replica.state() == ReplicaState.DAMAGED).count();
+      if (page.size() < PAGE) {
+        return damaged;
+      }
+      after = page.getLast().pid();
+    }
+  }
+
+  private <R extends Record> R ask(Request<R> request) throws IOException {
+    return client.call(configuration.endpoint(), request, TIMEOUT);
+  }
+}

@@ -1,0 +1,100 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.cluster.datanode.Datanode.DiskTimes;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Network;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.Vitals;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+
+/// A network that adds a datanode's [Vitals] to its heartbeats. For use on the event loop.
+final class VitalsReporter implements Network {
+  /// A mean of fewer calls says more of those calls than of the disk.
+  private static final int LEAST_CALLS = 200;
+
+  /// The shortest of so many round trips is that of the network, and of no pause.
+  private static final int ROUND_TRIPS = 30;
+
+  private final EventLoop loop;
+  private final Network network;
+  private final String node;
+  private final boolean asyncWal;
+  private final Map<String, SlidingMinute<DiskTimes>> disks = new TreeMap<>();
+  private final Deque<Long> roundTripNanos = new ArrayDeque<>();
+
+  VitalsReporter(EventLoop loop, Network network, String node, boolean asyncWal) {
+    this.loop = loop;
+    this.network = network;
+    this.node = node;
+    this.asyncWal = asyncWal;
+  }
+
+  void watch(String disk, Supplier<DiskTimes> times) {
+    var recent = new SlidingMinute<>(loop, times);
+    recent.start();
+    disks.put(disk, recent);
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // one heartbeat for another
+  public <R extends Record> CompletableFuture<R> call(
+      String address, Request<R> request, Duration timeout) {
+    if (!(request instanceof MasterRequest.Heartbeat beat)) {
+      return network.call(address, request, timeout);
+    }
+    long sent = loop.nanos();
+    var reply =
+        network.call(
+            address, (Request<R>) new MasterRequest.Heartbeat(beat.status(), vitals()), timeout);
+    // A failure is the sender's to tell.
+    loop.when(reply, _ -> answered(loop.nanos() - sent), _ -> {});
+    return reply;
+  }
+
+  private void answered(long nanos) {
+    roundTripNanos.addLast(nanos);
+    if (roundTripNanos.size() > ROUND_TRIPS) {
+      roundTripNanos.removeFirst();
+    }
+  }
+
+  private Vitals vitals() {
+    long roundTrip =
+        roundTripNanos.size() < ROUND_TRIPS ? 0 : Collections.min(roundTripNanos) / 1000;
+    var slowest = new Vitals(node, asyncWal, "", 0, 0, 0, roundTrip);
+    for (var disk : disks.entrySet()) {
+      var recent = disk.getValue();
+      var own =
+          new Vitals(
+              node,
+              asyncWal,
+              disk.getKey(),
+              meanMicros(recent, DiskTimes::callNanos, DiskTimes::calls),
+              meanMicros(recent, DiskTimes::readWaitNanos, DiskTimes::reads),
+              meanMicros(recent, DiskTimes::writeWaitNanos, DiskTimes::writes),
+              roundTrip);
+      slowest = total(own) > total(slowest) ? own : slowest;
+    }
+    return slowest;
+  }
+
+  private static long total(Vitals vitals) {
+    return vitals.diskMicros() + Math.max(vitals.readWaitMicros(), vitals.writeWaitMicros());
+  }
+
+  private static long meanMicros(
+      SlidingMinute<DiskTimes> recent,
+      ToLongFunction<DiskTimes> nanos,
+      ToLongFunction<DiskTimes> calls) {
+    return recent.increase(calls) < LEAST_CALLS ? 0 : (long) recent.ratio(nanos, calls) / 1000;
+  }
+}

@@ -1,0 +1,87 @@
+package io.lumeo.cluster.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.network.NodeProbe;
+import io.lumeo.testing.Timeouts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Each reason for failing heartbeats, on real sockets.
+class NodeProbeTest {
+  @TempDir Path folder;
+
+  @Test
+  void theAddressThePortTheClockAndTheCertificateAreToldApart() throws IOException {
+    var shape = new LocalCluster.Shape(1, 1, 0, LocalCluster.randomLoopback());
+    var ours = LocalCluster.create(new ClusterFolder(folder.resolve("ours")), shape);
+    var other = LocalCluster.create(new ClusterFolder(folder.resolve("other")), shape);
+    var node = ours.node("datanode-1");
+    var uuid = Credentials.load(node.certificates()).clusterUuid();
+    var probe = new NodeProbe(uuid, InstantSource.system(), Timeouts.HANG);
+    var nextWeek = InstantSource.offset(InstantSource.system(), Duration.ofDays(7));
+
+    assertThat(examine(probe, node.id(), "")).contains("check the address");
+    assertThat(examine(probe, node.id(), node.endpoint())).contains("check the port");
+    try (var _ = Node.start(node, _ -> {})) {
+      assertThat(examine(probe, "datanode-2", node.endpoint()))
+          .contains("datanode-1 answers in its place; check the address");
+      assertThat(examine(new NodeProbe(uuid, nextWeek, Timeouts.HANG), node.id(), node.endpoint()))
+          .contains("check the clock");
+      assertThat(
+              examine(
+                  new NodeProbe("x", InstantSource.system(), Timeouts.HANG),
+                  node.id(),
+                  node.endpoint()))
+          .contains("another cluster; check the certificate");
+
+      // What fails on its way to the masters, only the node itself can tell.
+      awaitReason(probe, node, "it runs, and says: .*check the port.*");
+      try (var _ = Node.start(other.node("master-1"), _ -> {})) {
+        awaitReason(probe, node, "it runs, and says: .*check the certificate.*");
+      }
+    }
+  }
+
+  /// The kernel drops the packets for a port whose queue is full, as a firewall does.
+  @Test
+  void packetsThatAreDroppedPointToAFirewall() throws IOException {
+    var probe = new NodeProbe("x", InstantSource.system(), Duration.ofMillis(100));
+    var queued = new ArrayList<SocketChannel>();
+    try (var port = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      for (int i = 0; i < 4; i++) {
+        queued.add(SocketChannel.open());
+        queued.getLast().configureBlocking(false);
+        queued.getLast().connect(port.getLocalSocketAddress());
+      }
+
+      assertThat(examine(probe, "n", "127.0.0.1:" + port.getLocalPort()))
+          .contains("check the firewall");
+    } finally {
+      for (var channel : queued) {
+        channel.close();
+      }
+    }
+  }
+
+  private static void awaitReason(NodeProbe probe, NodeConfiguration node, String pattern) {
+    await()
+        .atMost(Timeouts.HANG)
+        .untilAsserted(
+            () -> assertThat(examine(probe, node.id(), node.endpoint())).matches(pattern));
+  }
+
+  private static String examine(NodeProbe probe, String node, String address) {
+    return probe.examine(node, address).orElseThrow();
+  }
+}

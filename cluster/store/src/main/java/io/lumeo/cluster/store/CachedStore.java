@@ -1,0 +1,189 @@
+package io.lumeo.cluster.store;
+
+import io.lumeo.cluster.protocol.Geometry;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
+
+/// A store with a bounded cache of what small reads have got from it, and so has been proved by its
+/// checksums. Reads of a block or more go past the cache: a stream does not empty it, and scrubs
+/// and repairs see the disk.
+///
+/// A read that ran while its extent was changed may have got the old bytes, and is not kept.
+/// Thread-safe.
+public final class CachedStore implements ExtentStore {
+  /// The least that a cache can have.
+  public static final long MIN_BYTES = PageCache.PAGE_BYTES;
+
+  /// How many small reads were answered from the cache, and how many from the store.
+  public record Counts(long hits, long misses) {}
+
+  /// What is under way on one extent.
+  private static final class Activity {
+    int calls;
+    int changing;
+    long changesBegun;
+  }
+
+  private final ExtentStore store;
+  private final Geometry geometry;
+
+  // Guarded by this.
+  private final PageCache pages;
+  private final Map<Long, Activity> active = new HashMap<>();
+  private long hits;
+  private long misses;
+  private boolean closed;
+
+  /// Takes the memory at once, and closes `store` with itself.
+  ///
+  /// @param cacheBytes at least [#MIN_BYTES]
+  public CachedStore(ExtentStore store, Geometry geometry, long cacheBytes) {
+    this.store = store;
+    this.geometry = geometry;
+    this.pages = new PageCache(Math.toIntExact(cacheBytes / PageCache.PAGE_BYTES));
+  }
+
+  public synchronized Counts counts() {
+    return new Counts(hits, misses);
+  }
+
+  @Override
+  public void read(long pid, long offset, MemorySegment target) throws IOException {
+    if (offset < 0 || target.byteSize() == 0 || target.byteSize() >= geometry.blockBytes()) {
+      store.read(pid, offset, target);
+    } else if (!isHit(pid, offset, target)) {
+      readAndKeep(pid, offset, target);
+    }
+  }
+
+  @Override
+  public void write(long pid, long offset, MemorySegment source) throws IOException {
+    change(pid, offset, source.byteSize(), () -> store.write(pid, offset, source));
+  }
+
+  @Override
+  public void zero(long pid, long offset, long lengthBytes, boolean punch) throws IOException {
+    change(pid, offset, lengthBytes, () -> store.zero(pid, offset, lengthBytes, punch));
+  }
+
+  @Override
+  public void delete(long pid) throws IOException {
+    change(pid, 0, geometry.extentBytes(), () -> store.delete(pid));
+  }
+
+  @Override
+  public void create(long pid, long parent, byte[] header) throws IOException {
+    store.create(pid, parent, header);
+  }
+
+  @Override
+  public Map<Long, byte[]> headers() throws IOException {
+    return store.headers();
+  }
+
+  @Override
+  public void setHeader(long pid, byte[] header) throws IOException {
+    store.setHeader(pid, header);
+  }
+
+  @Override
+  public void flush() throws IOException {
+    store.flush();
+  }
+
+  @Override
+  public void checkpoint() throws IOException {
+    store.checkpoint();
+  }
+
+  @Override
+  public BitSet mappedBlocks(long pid) throws IOException {
+    return store.mappedBlocks(pid);
+  }
+
+  @Override
+  public BitSet unsharedBlocks(long pid, long other) throws IOException {
+    return store.unsharedBlocks(pid, other);
+  }
+
+  @Override
+  public long capacityBytes() {
+    return store.capacityBytes();
+  }
+
+  @Override
+  public long usedBytes() {
+    return store.usedBytes();
+  }
+
+  @Override
+  public void close() throws IOException {
+    synchronized (this) {
+      if (!closed) {
+        closed = true;
+        pages.close();
+      }
+    }
+    store.close();
+  }
+
+  private synchronized boolean isHit(long pid, long offset, MemorySegment target) {
+    boolean hit = pages.get(pid, offset, target);
+    hits += hit ? 1 : 0;
+    misses += hit ? 0 : 1;
+    return hit;
+  }
+
+  private void readAndKeep(long pid, long offset, MemorySegment target) throws IOException {
+    Activity extent;
+    long changesEnded;
+    synchronized (this) {
+      extent = enter(pid);
+      changesEnded = extent.changesBegun - extent.changing;
+    }
+    try {
+      store.read(pid, offset, target);
+      synchronized (this) {
+        if (extent.changesBegun == changesEnded && !closed) {
+          pages.put(pid, offset, target);
+        }
+      }
+    } finally {
+      leave(pid, extent);
+    }
+  }
+
+  private void change(long pid, long offset, long lengthBytes, Transactions.Action change)
+      throws IOException {
+    Activity extent;
+    synchronized (this) {
+      extent = enter(pid);
+      extent.changesBegun++;
+      extent.changing++;
+      pages.drop(pid, offset, Math.min(lengthBytes, geometry.extentBytes()));
+    }
+    try {
+      change.run();
+    } finally {
+      synchronized (this) {
+        extent.changing--;
+        leave(pid, extent);
+      }
+    }
+  }
+
+  private Activity enter(long pid) {
+    var extent = active.computeIfAbsent(pid, _ -> new Activity());
+    extent.calls++;
+    return extent;
+  }
+
+  private synchronized void leave(long pid, Activity extent) {
+    if (--extent.calls == 0) {
+      active.remove(pid);
+    }
+  }
+}

@@ -1,0 +1,323 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The nodes of a real cluster as operators' scripts meet them: by `curl`, `datanode-verify` and
+/// `daily_check.sh`. The tests share the cluster, and the last ones take it apart.
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class NodeApiTest {
+  private static final Path ROOT = Path.of(System.getProperty("lumeo.root"));
+  private static final String DATANODE = "datanode-1";
+
+  @TempDir static Path folder;
+
+  private ClusterFixture cluster;
+  private String leader;
+  private String follower;
+
+  @BeforeAll
+  void start() throws IOException, StorageFailure {
+    cluster = ClusterFixture.start(folder, 3, 2);
+    cluster.lumeo("volume create v 1M -O replicas=2");
+    cluster.write("v", 0, 7);
+    leader = Objects.requireNonNull(cluster.administration().status().leader());
+    follower = leader.equals("master-1") ? "master-2" : "master-1";
+  }
+
+  @AfterAll
+  void stop() throws IOException {
+    cluster.close();
+  }
+
+  @Test
+  @Order(1)
+  void anybodyReadsTheStateAtAnyMasterAndOnlyAnAdministratorChangesIt() {
+    awaitPlain("/api/v1/cluster/health", "200 {\"status\":\"healthy\"");
+    assertThat(plain(follower, "GET", "/api/v1/raft/status"))
+        .containsPattern("\"leader_id\":\"master-\\d\"");
+    assertThat(plain(follower, "GET", "/api/v1/nodes")).contains("\"stale\":false", "gateway-1");
+    assertThat(plain(follower, "GET", "/api/v1/cluster/status"))
+        .contains("\"valid_bytes\"", "\"whole\":true");
+    assertThat(plain(follower, "GET", "/api/v1/nodes/nobody/status")).startsWith("404");
+
+    var path = "/api/v1/nodes/datanode-1/maintenance";
+    assertThat(plain(follower, "POST", path)).startsWith("403");
+    assertThat(secure(node("gateway-1").certificates(), follower, "POST", path)).startsWith("403");
+    assertThat(admin(follower, "POST", path))
+        .contains("\"mode\":\"maintenance\"", "\"safe_to_stop\":true");
+    assertThat(admin(follower, "DELETE", path)).contains("\"mode\":\"in-service\"");
+    for (var action :
+        List.of("recovery/start", "rebalance/start", "rebalance/stop", "gc/run", "raft/compact")) {
+      assertThat(admin(follower, "POST", "/api/v1/" + action)).as(action).startsWith("200");
+    }
+    assertThat(admin(DATANODE, "POST", "/api/v1/wal/cleanup"))
+        .startsWith("200")
+        .contains("\"used_bytes\":262144");
+  }
+
+  @Test
+  @Order(2)
+  void everyOperationIsInTheManualAndNoneThatChangesSomethingIsOpen() throws IOException {
+    var manual = Files.readString(ROOT.resolve("docs/manual/cluster-api.md"));
+    for (var node : List.of(follower, DATANODE)) {
+      var paths =
+          (Map<?, ?>)
+              Objects.requireNonNull(
+                  Json.at(json(plain(node, "GET", "/api/v1/openapi.json")), "paths"));
+      assertThat(paths).hasSizeGreaterThan(8);
+      paths.forEach((path, operations) -> {
+        assertThat(manual).contains(path + "`");
+        ((Map<?, ?>) operations)
+            .forEach((method, operation) ->
+                assertThat(
+                        method.equals("get") || !List.of().equals(Json.at(operation, "security")))
+                    .as("%s %s", method, path)
+                    .isTrue());
+      });
+    }
+  }
+
+  @Test
+  @Order(3)
+  void aFlippedBitIsFoundByEachKindOfCheckAndMended() throws IOException {
+    assertThat(verify("--checksum").output()).isEqualTo("datanode-1: no damage in 256 KiB\n");
+
+    flipABit();
+    assertThat(verify().exitCode()).as("nothing has read it").isZero();
+    assertThat(verify("--checksum").exitCode()).isEqualTo(ExitCode.DAMAGED.code());
+    awaitMended(1);
+
+    flipABit();
+    assertThat(admin(DATANODE, "POST", "/api/v1/verify/all")).startsWith("200");
+    awaitMended(2);
+    assertThat(plain(DATANODE, "GET", "/api/v1/verify/status")).contains("\"damaged_blocks\":1");
+
+    flipABit();
+    var chunks =
+        (List<?>)
+            Objects.requireNonNull(
+                Json.at(json(admin(follower, "GET", "/api/v1/chunks?node=" + DATANODE)), "chunks"));
+    var repair = "/api/v1/chunks/%s/repair".formatted(Json.at(chunks.getFirst(), "id"));
+    assertThat(admin(follower, "POST", repair))
+        .contains("\"repairing\":true", "\"damaged_blocks\":1");
+    awaitMended(3);
+    assertThat(admin(follower, "POST", repair)).contains("\"repairing\":false");
+  }
+
+  @Test
+  @Order(4)
+  void theDailyCheckTellsOfTheErrorsOfTheLastHourAndSendsMail() throws IOException {
+    var logs = Files.createDirectory(folder.resolve("logs"));
+    var time = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS");
+    var now = LocalDateTime.now(ZoneId.systemDefault());
+    Files.writeString(
+        logs.resolve("d.log"),
+        "%s error long ago\n%s info no error\n"
+            .formatted(time.format(now.minusHours(3)), time.format(now)));
+    // The nodes are threads here, and this machine's disks and mail are not the test's.
+    var bin = Files.createDirectory(folder.resolve("bin"));
+    script(bin.resolve("ps"), "echo 1 datanode");
+    script(bin.resolve("df"), "echo head; echo disk 9 9 9 $FULL% /data");
+    script(bin.resolve("mail"), "echo \"mail $*\"; cat");
+    var check =
+        Tool.of(
+                List.of(
+                    ROOT.resolve("packaging/scripts/daily_check.sh").toString(),
+                    "--logs",
+                    logs.toString(),
+                    "--masters",
+                    node(DATANODE).endpoint() + "," + node(follower).endpoint()))
+            .with("PATH", bin + ":/usr/bin:/bin");
+    awaitPlain("/api/v1/cluster/health", "\"healthy\"");
+
+    assertThat(check.with("FULL", "90").run().expectSuccess().stdout())
+        .contains(": ok\nDate: ", "1 datanode", "\"status\":\"healthy\"", "0 in all");
+    check.with("FULL", "91").run().expectExit(1);
+
+    Files.writeString(logs.resolve("d.log.1"), time.format(now) + " fatal just now\n");
+    var mailed = check.with("FULL", "1").run("--mail", "ops@example.org").expectExit(1);
+    assertThat(mailed.stdout())
+        .contains("needs you -- ops@example.org", "fatal just now", "1 in all");
+  }
+
+  @Test
+  @Order(5)
+  void anAsyncWalIsLabelledEverywhereAndTheCacheAnswersReads() throws IOException {
+    for (var name : List.of(DATANODE, "datanode-2")) {
+      var role =
+          Records.with(
+              (NodeConfiguration.DatanodeRole) node(name).role(),
+              Map.of("asyncWal", true, "readCacheBytes", 1L << 20));
+      cluster.nodes().stop(name);
+      cluster
+          .nodes()
+          .start(
+              Records.with(
+                  node(name), Map.of("role", role, "apiTrustedAddresses", List.of("127.0.0.1"))));
+    }
+    awaitPlain(
+        "/api/v1/cluster/health",
+        "\"healthy\",\"problems\":[],\"async_wal_nodes\":[\"datanode-1\",\"datanode-2\"]");
+    try (var device = cluster.connect("v")) {
+      for (int i = 0; i < 3; i++) {
+        device.read(0, MemorySegment.ofArray(new byte[4096]));
+      }
+    }
+
+    assertThat(cluster.lumeo("cluster status")).containsPattern("datanode-1 .*async WAL");
+    assertThat(cluster.run("doctor").output())
+        .contains("datanode-1 has its 'wal_sync_mode' set to 'async'");
+    assertThat(plain(DATANODE, "GET", "/metrics") + plain("datanode-2", "GET", "/metrics"))
+        .containsPattern("lumeofs_wal_async\\{.*} 1")
+        .containsPattern("lumeofs_read_cache_hits_total\\{.*} [12]");
+    assertThat(plain(DATANODE, "POST", "/api/v1/wal/cleanup"))
+        .as("from a trusted address")
+        .startsWith("200");
+  }
+
+  @Test
+  @Order(6)
+  void aDatanodeIsRemovedOnlyWhenNothingIsLostAndDoctorSaysWhyItIsSilent() throws IOException {
+    var path = "/api/v1/nodes/" + DATANODE;
+    admin(follower, "POST", path + "/decommission");
+    assertThat(admin(follower, "DELETE", path + "/maintenance")).contains("decommissioning");
+    awaitPlain(
+        path + "/decommission-status", "\"done\":false,\"remaining_chunks\":1,\"waiting\":[{");
+    assertThat(admin(follower, "DELETE", path)).startsWith("422").contains("still runs");
+
+    cluster.nodes().stop(DATANODE);
+    assertThat(verify("--checksum").exitCode()).isEqualTo(ExitCode.UNREACHABLE.code());
+    awaitPlain(path + "/status", "\"status\":\"down\"");
+    assertThat(cluster.run("doctor").output()).contains("datanode-1 is down", "check the port");
+    assertThat(admin(follower, "DELETE", path)).startsWith("200");
+    try (var client = AdminClient.open(cluster.nodes().credentials())) {
+      assertThat(client.call(new AdminRequest.ListEnrolled(-1)).toString())
+          .contains("datanode-1], revocations=1");
+    }
+    assertThat(admin(follower, "DELETE", "/api/v1/nodes/" + follower))
+        .contains("ask another master");
+
+    cluster.nodes().stop("datanode-2");
+    assertThat(admin(follower, "DELETE", "/api/v1/nodes/datanode-2"))
+        .startsWith("422")
+        .contains("only");
+  }
+
+  @Test
+  @Order(7)
+  void withoutAMajorityAnswersAreMarkedAndAreSlowRequests() throws IOException {
+    cluster.nodes().stop("gateway-1");
+    cluster.nodes().stop(leader);
+    cluster.nodes().stop(leader.equals("master-3") ? "master-2" : "master-3");
+
+    assertThat(plain(follower, "GET", "/api/v1/cluster/health"))
+        .startsWith("503")
+        .contains("no majority");
+    assertThat(admin(follower, "GET", "/api/v1/stats/slow-requests"))
+        .containsPattern(
+            "\"request_id\":\"[^\"]+\",\"method\":\"GET\",\"path\":\"/api/v1/cluster/health\",\"duration_ms\":\\d+,\"timestamp\":\"2");
+  }
+
+  private NodeConfiguration node(String name) {
+    return cluster.nodes().layout().node(name);
+  }
+
+  private LumeoProcess.Outcome verify(String... options) {
+    var file = cluster.nodes().folder().resolve("configs/datanode-1.json");
+    return LumeoInProcess.run(
+        ("cluster verify -config " + file + " " + String.join(" ", options)).strip(), folder);
+  }
+
+  /// In each block that the store may have given the volume so far.
+  private void flipABit() throws IOException {
+    assertThat(admin(DATANODE, "POST", "/api/v1/wal/cleanup")).startsWith("200");
+    var disk = ((NodeConfiguration.DatanodeRole) node(DATANODE).role()).disks().getFirst();
+    try (var data = new RandomAccessFile(disk.folder().resolve("store.data").toFile(), "rw")) {
+      for (long block = 0; block < 4; block++) {
+        data.seek((1 << 20) + block * ClusterFixture.BLOCK);
+        data.write(6);
+      }
+    }
+  }
+
+  private void awaitMended(int replicas) {
+    awaitPlain("/api/v1/recovery/status", "\"damaged_chunks\":0,\"mended_replicas\":" + replicas);
+  }
+
+  private void awaitPlain(String path, String words) {
+    await()
+        .atMost(Timeouts.HANG)
+        .untilAsserted(() -> assertThat(plain(follower, "GET", path)).contains(words));
+  }
+
+  private String plain(String node, String method, String path) {
+    return curl(method, "http://" + node(node).endpoint() + path);
+  }
+
+  private String admin(String node, String method, String path) {
+    return secure(cluster.nodes().credentials(), node, method, path);
+  }
+
+  private String secure(Path certificates, String node, String method, String path) {
+    return curl(
+        method,
+        "https://lumeo" + path,
+        "--cert",
+        certificates.resolve("node.pem"),
+        "--cacert",
+        certificates.resolve("authority.pem"),
+        "--connect-to",
+        "lumeo::" + node(node).endpoint());
+  }
+
+  /// The status, a space, and the body.
+  private static String curl(String method, Object... more) {
+    var words =
+        new ArrayList<Object>(List.of("-sS", "--noproxy", "*", "-X", method, "-w", "%{http_code}"));
+    words.addAll(List.of(more));
+    var text = Tool.named("curl").run(words.toArray()).expectSuccess().stdout();
+    return text.substring(text.length() - 3) + " " + text.substring(0, text.length() - 3);
+  }
+
+  private static Object json(String answer) throws IOException {
+    return Objects.requireNonNull(Json.readOutput("curl", answer.substring("200 ".length())));
+  }
+
+  private static void script(Path file, String text) throws IOException {
+    Files.writeString(file, "#!/bin/sh\n" + text + "\n");
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+  }
+}
