@@ -50,6 +50,7 @@
     <module>cluster/network</module>
     <module>cluster/api</module>
     <module>cluster/consensus</module>
+    <module>access/s3</module>
     <module>cluster/node</module>
     <module>cluster/driver</module>
     <module>access/accounts</module>
@@ -403,6 +404,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>oidc</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>s3</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -26,6 +26,10 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>s3</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>rest</artifactId>
     </dependency>
     <dependency>

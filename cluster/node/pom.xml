@@ -42,6 +42,10 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>s3</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>consensus</artifactId>
       <scope>runtime</scope>
     </dependency>

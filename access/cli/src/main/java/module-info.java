@@ -21,6 +21,7 @@ module io.lumeo.cli {
   requires io.lumeo.tuning;
   requires io.lumeo.nbd;
   requires io.lumeo.policies;
+  requires io.lumeo.s3;
   requires io.lumeo.state;
   requires static transitive org.jspecify;
 

@@ -9,6 +9,8 @@ module io.lumeo.cluster.node {
   requires io.lumeo.cluster.files;
   requires io.lumeo.cluster.gateway;
   requires io.lumeo.cluster.master;
+  requires transitive io.lumeo.http;
+  requires io.lumeo.s3;
   requires org.snakeyaml.engine;
   requires static transitive org.jspecify;
 

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /// What `lumeo cluster up` says when the cluster is ready: what runs, where, and what to try.
 ///
@@ -20,7 +21,7 @@ record ClusterBanner(
     %s in %s.
 
     %s
-    %s%sLOGS   %s
+    %s%s%sLOGS   %s
 
     Try next, in another terminal:
       export LUMEO_DIR=%s
@@ -35,6 +36,7 @@ record ClusterBanner(
             directory,
             processes(),
             nbd(volume.orElse("NAME")),
+            s3(),
             web(),
             directory.resolve(nodes.logFolder().getFileName()),
             directory,
@@ -64,6 +66,12 @@ record ClusterBanner(
       lines.append("       ").append(LocalCluster.nbdUri(socket, volume)).append('\n');
     }
     return lines.toString();
+  }
+
+  private String s3() {
+    return cluster.s3Urls().stream()
+        .map(url -> "S3     %s  (needs a key: %s access-key create NAME)\n".formatted(url, lumeo))
+        .collect(Collectors.joining());
   }
 
   private String web() {

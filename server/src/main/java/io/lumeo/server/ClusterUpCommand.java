@@ -88,7 +88,7 @@ final class ClusterUpCommand implements Callable<Integer> {
       boolean isNew = !folder.isFounded();
       var cluster =
           isNew
-              ? LocalCluster.create(folder, new LocalCluster.Shape(3, 4, 2, address))
+              ? LocalCluster.create(folder, new LocalCluster.Shape(3, 4, 2, address)).withS3()
               : LocalCluster.open(folder);
       log.open();
       stop.arm();

@@ -30,7 +30,8 @@ final class TrainingOfCluster {
     if (folder.isFounded()) {
       train(LocalCluster.open(folder));
     } else {
-      LocalCluster.create(folder, new LocalCluster.Shape(2, 1, 1, LocalCluster.randomLoopback()));
+      LocalCluster.create(folder, new LocalCluster.Shape(2, 1, 1, LocalCluster.randomLoopback()))
+          .withS3();
     }
   }
 

@@ -101,6 +101,8 @@ class LayersTest {
               entry(
                   "cluster.node",
                   Set.of(
+                      "http",
+                      "s3",
                       "cluster.api",
                       "cluster.master",
                       "cluster.metadata",
@@ -127,6 +129,10 @@ class LayersTest {
               entry("accounts", Set.of("state", "block")),
               entry("oidc", Set.of()),
               entry("http", Set.of("block")),
+              entry(
+                  "s3",
+                  Set.of(
+                      "accounts", "cluster.files", "cluster.protocol", "http", "storage", "block")),
               entry(
                   "rest",
                   Set.of("accounts", "http", "oidc", "state", "storage", "pools", "thin", "block")),
@@ -173,6 +179,8 @@ class LayersTest {
                   "cli.cluster",
                   Set.of(
                       "cluster.files",
+                      "accounts",
+                      "s3",
                       "agent",
                       "cli",
                       "cli.storage",

@@ -4,6 +4,7 @@ import io.lumeo.agent.Monitoring;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.StopSignal;
+import io.lumeo.cli.cluster.AccessKeyCommands;
 import io.lumeo.cli.cluster.ClientCommands;
 import io.lumeo.cli.cluster.ClusterCommands;
 import io.lumeo.cli.cluster.UpgradeCommand;
@@ -35,6 +36,7 @@ public final class AllCommands {
             ClusterCommands.entries(session, console),
             ClientCommands.entries(session, console, stop),
             List.of(UpgradeCommand.entry(session, console, stop), LvmCommands.entry(storage)),
+            List.of(AccessKeyCommands.entry(session, console)),
             operations(session, monitoring))
         .flatMap(List::stream)
         .toList();

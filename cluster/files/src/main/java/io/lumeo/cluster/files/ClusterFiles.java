@@ -205,18 +205,19 @@ public final class ClusterFiles implements FileStore, Closeable {
   public Upload.Part putPart(long upload, int number, InputStream body, Supplier<String> checksum)
       throws IOException {
     var path = existingUpload(upload).path();
+    var noted = new StringBuilder();
     var stored =
         store(
             path,
             body,
             Long.MAX_VALUE,
             () -> {
-              var noted = checksum.get();
-              return content -> new FileChange.PutPart(upload, number, content, noted);
+              noted.append(checksum.get());
+              return content -> new FileChange.PutPart(upload, number, content, noted.toString());
             });
     var changed = stored.changed();
     return new Upload.Part(
-        number, changed.id(), stored.sizeBytes(), stored.etag(), checksum.get(), changed.at());
+        number, changed.id(), stored.sizeBytes(), stored.etag(), noted.toString(), changed.at());
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.TlsNetwork;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.nbd.NbdServer;
+import io.lumeo.s3.S3Server;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
@@ -56,6 +57,10 @@ final class GatewayWiring implements NodeReport {
     });
     node.atStop(gateway::stop);
     var files = node.own(new ClusterFiles(fileClient));
+    var s3 = role.s3();
+    if (s3 != null) {
+      node.own(S3Server.start(s3.address(), s3.certificates(), files));
+    }
     var nbd = node.own(serve(gateway, role));
     node.listen(
         loop, credentials, gateway, new GatewayWiring(network, nbd), FileBodyRoutes.of(files));

@@ -38,6 +38,7 @@ public final class LocalCluster {
   private static final String DISK_CAPACITY = "32G";
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
   private static final int ZONES = 3;
+  private static final int S3_PORT = 10_201;
   private static final int LAST_PORT = 32_000;
 
   private final ClusterFolder folder;
@@ -99,6 +100,33 @@ public final class LocalCluster {
     var cluster = new LocalCluster(folder);
     folder.found(cluster.nodes);
     return cluster;
+  }
+
+  /// Has the first gateway serve S3 from its next start on: at its address if that is of loopback,
+  /// else at 127.0.0.1.
+  public LocalCluster withS3() throws IOException {
+    var gateway = node("gateway-1");
+    var address = gateway.address().startsWith("127.") ? gateway.address() : "127.0.0.1";
+    var taken = new HashSet<Integer>();
+    nodes.forEach(node -> taken.add(node.port()));
+    var keys = new LinkedHashMap<String, Object>();
+    if (Json.read(Files.readAllBytes(file(folder, gateway.id()))) instanceof Map<?, ?> known) {
+      known.forEach((key, value) -> keys.put(String.valueOf(key), value));
+    }
+    keys.put("s3_address", address + ":" + freePort(address, S3_PORT, taken));
+    write(folder, keys);
+    return new LocalCluster(folder);
+  }
+
+  /// The endpoints of the gateways that serve S3.
+  public List<String> s3Urls() {
+    var urls = new ArrayList<String>();
+    for (var node : nodes) {
+      if (node.role() instanceof NodeConfiguration.GatewayRole gateway && gateway.s3() != null) {
+        urls.add(gateway.s3().url());
+      }
+    }
+    return urls;
   }
 
   /// Reads one that was made before.

@@ -67,7 +67,9 @@ public record NodeConfiguration(
   /// The settings of a gateway.
   ///
   /// @param nbdAddress on loopback; null for the socket alone
-  public record GatewayRole(Path nbdSocket, @Nullable InetSocketAddress nbdAddress)
+  /// @param s3 null if it serves none
+  public record GatewayRole(
+      Path nbdSocket, @Nullable InetSocketAddress nbdAddress, @Nullable S3Endpoint s3)
       implements Role {}
 
   /// A disk of a datanode.
@@ -225,6 +227,6 @@ public record NodeConfiguration(
           "nbd_address",
           "is beyond this machine, where NBD would be open to all; listen on 127.0.0.1, and run a gateway on each machine that uses volumes");
     }
-    return new GatewayRole(socket, tcp);
+    return new GatewayRole(socket, tcp, S3Endpoint.read(keys).orElse(null));
   }
 }

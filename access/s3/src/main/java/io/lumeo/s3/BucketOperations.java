@@ -1,0 +1,100 @@
+package io.lumeo.s3;
+
+import io.lumeo.accounts.Role;
+import io.lumeo.s3.S3Exception.Code;
+import java.io.IOException;
+
+/// What S3 does with whole buckets.
+final class BucketOperations {
+  private final Buckets buckets;
+
+  BucketOperations(Buckets buckets) {
+    this.buckets = buckets;
+  }
+
+  /// The cluster owns everything: keys have roles, and no property.
+  static Xml owner(String element) {
+    return new Xml(element).add("ID", "lumeo").add("DisplayName", "lumeo");
+  }
+
+  /// The one access control list that there is.
+  static Response privateAcl() {
+    var grantee =
+        owner("Grantee")
+            .attribute("xmlns:xsi", "http://www.w3.org/2001/XMLSchema-instance")
+            .attribute("xsi:type", "CanonicalUser");
+    var grant = new Xml("Grant").add(grantee).add("Permission", "FULL_CONTROL");
+    return Response.of(
+        Xml.result("AccessControlPolicy")
+            .add(owner("Owner"))
+            .add(new Xml("AccessControlList").add(grant)));
+  }
+
+  Response list(Call call) throws IOException {
+    var prefix = call.request().parameter("prefix").orElse("");
+    var list = new Xml("Buckets");
+    buckets
+        .all()
+        .forEach((name, time) -> {
+          if (call.caller().touches(name) && name.startsWith(prefix)) {
+            list.add(new Xml("Bucket").add("Name", name).add("CreationDate", time));
+          }
+        });
+    return Response.of(Xml.result("ListAllMyBucketsResult").add(owner("Owner")).add(list));
+  }
+
+  /// A key for a part of the bucket may, too: backup tools make sure of their bucket this way. The
+  /// body could only name a region.
+  Response create(Call call) throws IOException {
+    call.requireTouches(Role.OPERATOR);
+    buckets.create(call.bucket());
+    return Response.empty(200).with("location", "/" + call.bucket());
+  }
+
+  Response head(Call call) throws IOException {
+    require(call);
+    return Response.empty(200);
+  }
+
+  /// Empty, which means `us-east-1`.
+  Response location(Call call) throws IOException {
+    require(call);
+    return Response.of(Xml.result("LocationConstraint"));
+  }
+
+  Response acl(Call call) throws IOException {
+    require(call);
+    return privateAcl();
+  }
+
+  Response delete(Call call) throws IOException {
+    call.path(Role.ADMINISTRATOR);
+    buckets.delete(call.bucket());
+    return Response.empty(204);
+  }
+
+  Response versioning(Call call) throws IOException {
+    require(call);
+    var status = buckets.isVersioned(call.bucket()) ? "Enabled" : null;
+    return Response.of(Xml.result("VersioningConfiguration").add("Status", status));
+  }
+
+  /// To suspend by the rule would purge the versions that S3 keeps then.
+  Response setVersioning(Call call) throws IOException {
+    call.path(Role.ADMINISTRATOR);
+    buckets.requireAndKeep(call.bucket());
+    var wanted = Element.read(call.payload().checksummed(null, _ -> {}), "VersioningConfiguration");
+    if (!wanted.child("Status").text().equals("Enabled")
+        || wanted.text("MfaDelete").orElse("").equals("Enabled")) {
+      throw Code.NOT_IMPLEMENTED.because(
+          "versioning can only be enabled, without MFA; the rule of the bucket's folder says how long versions are kept");
+    }
+    buckets.enableVersioning(call.bucket());
+    return Response.empty(200);
+  }
+
+  private void require(Call call) throws IOException {
+    call.requireTouches(Role.VIEWER);
+    buckets.require(call.bucket());
+  }
+}

@@ -1,0 +1,148 @@
+package io.lumeo.s3;
+
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileQuery.Scope;
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.s3.S3Exception.Code;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/// The buckets of a cluster: its top folders, if their names are fit. A bucket exists while it has
+/// files, or a property that keeps it when it is empty. It is versioned if its folder's rule keeps
+/// versions.
+final class Buckets {
+  static final String NAME_RULE =
+      "the name of a bucket has 3 to 63 small letters, digits, dots and hyphens, with a letter or digit at both ends and beside each dot, and is no IP address";
+
+  private static final String PROPERTY = "s3/bucket/";
+  private static final Pattern NAME =
+      Pattern.compile(
+          "(?!.*(\\.\\.|\\.-|-\\.))(?!\\d+(\\.\\d+){3}$)[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
+
+  private final FileStore files;
+  private final InstantSource clock;
+
+  Buckets(FileStore files, InstantSource clock) {
+    this.files = files;
+    this.clock = clock;
+  }
+
+  static boolean isName(String name) {
+    return NAME.matcher(name).matches();
+  }
+
+  /// With the time of their making; the epoch for a folder that S3 has never changed.
+  SortedMap<String, Instant> all() throws IOException {
+    var buckets = new TreeMap<String, Instant>();
+    for (var query = FileQuery.of(Scope.CURRENT, "", "/"); query != null; ) {
+      var page = files.list(query);
+      page.folders().stream()
+          .map(folder -> folder.substring(0, folder.length() - 1))
+          .filter(Buckets::isName)
+          .forEach(name -> buckets.put(name, Instant.EPOCH));
+      query = page.next();
+    }
+    files
+        .properties(PROPERTY)
+        .forEach((key, time) -> buckets.put(key.substring(PROPERTY.length()), Instant.parse(time)));
+    return buckets;
+  }
+
+  /// Refuses a bucket that does not exist.
+  void require(String bucket) throws IOException {
+    if (!isKept(bucket)) {
+      requireFiles(bucket);
+    }
+  }
+
+  /// The same before a change, which must not make the bucket vanish with its last file.
+  void requireAndKeep(String bucket) throws IOException {
+    if (!isKept(bucket)) {
+      requireFiles(bucket);
+      create(bucket);
+    }
+  }
+
+  /// It is no error if it exists.
+  void create(String bucket) throws IOException {
+    try {
+      files.setProperty(PROPERTY + bucket, null, clock.instant().toString());
+    } catch (ClusterException e) {
+      if (e.code() != ClusterException.Code.STALE) {
+        throw e;
+      }
+    }
+  }
+
+  /// A file that arrives meanwhile is not lost: with it the bucket exists again.
+  void delete(String bucket) throws IOException {
+    var kept = files.property(PROPERTY + bucket);
+    if (hasFiles(bucket)) {
+      throw Code.BUCKET_NOT_EMPTY.because("the bucket has objects, versions or delete markers");
+    }
+    if (kept.isEmpty()) {
+      throw missing();
+    }
+    endVersioning(bucket + "/");
+    files.setProperty(PROPERTY + bucket, kept.get(), null);
+  }
+
+  boolean isVersioned(String bucket) throws IOException {
+    return rule(files.rules(), bucket + "/").keepVersions().isPositive();
+  }
+
+  /// A rule that keeps versions for a limited time stays as it is.
+  void enableVersioning(String bucket) throws IOException {
+    var rule = rule(files.rules(), bucket + "/");
+    if (!rule.keepVersions().isPositive()) {
+      files.setRule(changed(rule, bucket + "/", FolderRule.FOREVER));
+    }
+  }
+
+  /// Removes the folder's rule if it says no more than [#enableVersioning] did.
+  private void endVersioning(String folder) throws IOException {
+    var rules = files.rules();
+    if (rules.contains(changed(rule(rules, ""), folder, FolderRule.FOREVER))) {
+      files.removeRule(folder);
+    }
+  }
+
+  private static FolderRule changed(FolderRule rule, String prefix, Duration keepVersions) {
+    return new FolderRule(prefix, keepVersions, rule.keepTrash(), rule.redundancy());
+  }
+
+  private static FolderRule rule(List<FolderRule> rules, String folder) {
+    return rules.stream()
+        .filter(rule -> folder.startsWith(rule.prefix()))
+        .max(Comparator.comparingInt(rule -> rule.prefix().length()))
+        .orElseThrow();
+  }
+
+  private boolean isKept(String bucket) throws IOException {
+    return files.property(PROPERTY + bucket).isPresent();
+  }
+
+  private void requireFiles(String bucket) throws IOException {
+    if (!hasFiles(bucket)) {
+      throw missing();
+    }
+  }
+
+  private boolean hasFiles(String bucket) throws IOException {
+    var scope = isVersioned(bucket) ? Scope.VERSIONS : Scope.CURRENT;
+    return !files.list(new FileQuery(scope, bucket + "/", "", "", 0, 1)).files().isEmpty();
+  }
+
+  static S3Exception missing() {
+    return Code.NO_SUCH_BUCKET.because("there is no such bucket");
+  }
+}

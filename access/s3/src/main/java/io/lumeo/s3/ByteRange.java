@@ -1,0 +1,63 @@
+package io.lumeo.s3;
+
+import io.lumeo.s3.S3Exception.Code;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// Some bytes of an object.
+record ByteRange(long offset, long lengthBytes) {
+  private static final Pattern ONE = Pattern.compile("bytes=(\\d{0,19})-(\\d{0,19})");
+
+  /// From `Range`. Empty unless that is one well-formed range: HTTP has others ignored.
+  static Optional<ByteRange> requested(String header, long sizeBytes) throws S3Exception {
+    var range = ONE.matcher(header);
+    if (!range.matches() || (range.group(1) + range.group(2)).isEmpty()) {
+      return Optional.empty();
+    }
+    boolean suffix = range.group(1).isEmpty();
+    long first = suffix ? Math.max(0, sizeBytes - number(range.group(2))) : number(range.group(1));
+    long last = suffix || range.group(2).isEmpty() ? Long.MAX_VALUE : number(range.group(2));
+    if (last < first) {
+      return Optional.empty();
+    }
+    if (first >= sizeBytes) {
+      throw beyond(sizeBytes);
+    }
+    return Optional.of(new ByteRange(first, Math.min(last, sizeBytes - 1) - first + 1));
+  }
+
+  /// From `x-amz-copy-source-range`, which must name both ends, inside the source.
+  static ByteRange copied(String header, long sizeBytes) throws S3Exception {
+    var range = ONE.matcher(header);
+    if (!range.matches()
+        || range.group(1).isEmpty()
+        || range.group(2).isEmpty()
+        || number(range.group(2)) < number(range.group(1))) {
+      throw Code.INVALID_ARGUMENT.because("write the range to copy as bytes=FIRST-LAST");
+    }
+    long first = number(range.group(1));
+    long last = number(range.group(2));
+    if (last >= sizeBytes) {
+      throw beyond(sizeBytes);
+    }
+    return new ByteRange(first, last - first + 1);
+  }
+
+  /// The value of `Content-Range`.
+  String within(long sizeBytes) {
+    return "bytes " + offset + "-" + (offset + lengthBytes - 1) + "/" + sizeBytes;
+  }
+
+  private static long number(String digits) {
+    long value = Long.parseUnsignedLong(digits);
+    return value < 0 ? Long.MAX_VALUE : value;
+  }
+
+  private static S3Exception beyond(long sizeBytes) {
+    return new S3Exception(
+        Code.INVALID_RANGE,
+        "the range is beyond the object's %d bytes".formatted(sizeBytes),
+        Map.of("content-range", "bytes */" + sizeBytes));
+  }
+}

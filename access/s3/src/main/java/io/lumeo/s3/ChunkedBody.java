@@ -1,0 +1,126 @@
+package io.lumeo.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.s3.S3Exception.Code;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.security.MessageDigest;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Decodes a body in `aws-chunked`. No chunk is held in memory: its bytes are given before its
+/// signature is proved, and only the end of the stream says that all were right.
+final class ChunkedBody extends BulkInput {
+  private static final Pattern HEAD =
+      Pattern.compile("(\\p{XDigit}{1,15})(?:;chunk-signature=(\\w+))?");
+  private static final String TRAILER_SIGNATURE = "x-amz-trailer-signature";
+  private static final int MAX_LINE_BYTES = 256;
+  private static final int MAX_TRAILER_LINES = 8;
+
+  private final InputStream encoded;
+  private final @Nullable SignatureChain chain;
+  private final MessageDigest sha256 = Checksum.SHA256.begin();
+  private final Map<String, String> trailers = new LinkedHashMap<>();
+  private String signature = "";
+  private long leftBytes;
+  private boolean ended;
+
+  /// @param chain null if the chunks are not signed
+  ChunkedBody(InputStream encoded, @Nullable SignatureChain chain) {
+    this.encoded = new BufferedInputStream(encoded);
+    this.chain = chain;
+  }
+
+  /// By their names in lower case; filled when the stream has ended.
+  Map<String, String> trailers() {
+    return trailers;
+  }
+
+  @Override
+  int readSome(byte[] bytes, int from, int mostBytes) throws IOException {
+    if (leftBytes == 0 && !ended) {
+      beginChunk();
+    }
+    if (ended) {
+      return -1;
+    }
+    int count = encoded.read(bytes, from, (int) Math.min(mostBytes, leftBytes));
+    if (count < 0) {
+      throw malformed();
+    }
+    if (chain != null) {
+      sha256.update(bytes, from, count);
+    }
+    leftBytes -= count;
+    if (leftBytes == 0) {
+      verifyChunk();
+      if (!"".equals(line())) {
+        throw malformed();
+      }
+    }
+    return count;
+  }
+
+  private void beginChunk() throws IOException {
+    var head = HEAD.matcher(String.valueOf(line()));
+    if (!head.matches()) {
+      throw malformed();
+    }
+    leftBytes = Long.parseLong(head.group(1), 16);
+    signature = String.valueOf(head.group(2));
+    if (leftBytes == 0) {
+      verifyChunk();
+      readTrailers();
+      ended = true;
+    }
+  }
+
+  private void verifyChunk() throws S3Exception {
+    if (chain != null) {
+      chain.chunk(sha256.digest(), signature);
+    }
+  }
+
+  /// Clients differ in the empty lines that they put between trailers.
+  private void readTrailers() throws IOException {
+    int lines = 0;
+    for (var line = line(); line != null; line = line()) {
+      var sides = line.split(":", 2);
+      if (++lines > MAX_TRAILER_LINES || (sides.length == 1 && !line.isEmpty())) {
+        throw malformed();
+      }
+      if (sides.length == 2) {
+        trailers.put(sides[0].toLowerCase(Locale.ROOT), sides[1].strip());
+      }
+    }
+    if (chain != null && !trailers.isEmpty()) {
+      var claimed = String.valueOf(trailers.remove(TRAILER_SIGNATURE));
+      trailers.forEach((name, value) -> sha256.update((name + ":" + value + "\n").getBytes(UTF_8)));
+      chain.trailer(sha256.digest(), claimed);
+    }
+  }
+
+  /// Null at the end.
+  private @Nullable String line() throws IOException {
+    var line = new StringBuilder();
+    for (int next = encoded.read(); next != '\n'; next = encoded.read()) {
+      if (next < 0 && line.isEmpty()) {
+        return null;
+      }
+      if (next < 0 || line.length() == MAX_LINE_BYTES) {
+        throw malformed();
+      }
+      line.append((char) next);
+    }
+    return line.toString().stripTrailing();
+  }
+
+  private static S3Exception malformed() {
+    return Code.INCOMPLETE_BODY.because("the body is cut short, or is not in aws-chunked");
+  }
+}

@@ -1,0 +1,87 @@
+package io.lumeo.s3;
+
+import io.lumeo.s3.S3Exception.Code;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import javax.xml.stream.XMLInputFactory;
+import javax.xml.stream.XMLStreamConstants;
+import javax.xml.stream.XMLStreamException;
+import javax.xml.stream.XMLStreamReader;
+
+/// An element of the XML that a client has sent. Size, depth and number of elements are bounded,
+/// and a document type is refused, so there are no entities.
+record Element(String name, String text, List<Element> children) {
+  /// Room for 10,000 parts with their checksums, or 1,000 long keys.
+  private static final int MAX_BYTES = 4 << 20;
+
+  private static final int MAX_ELEMENTS = 50_000;
+  private static final int MAX_DEPTH = 8;
+
+  /// Reads `body` to its end, so that its signature is proved before it is parsed.
+  static Element read(InputStream body, String root) throws IOException {
+    var bytes = body.readNBytes(MAX_BYTES + 1);
+    if (bytes.length > MAX_BYTES) {
+      throw malformed("it is longer than %d bytes".formatted(MAX_BYTES));
+    }
+    var factory = XMLInputFactory.newDefaultFactory();
+    factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
+    factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
+    try {
+      var document = new Parser(factory.createXMLStreamReader(new ByteArrayInputStream(bytes)));
+      return document.element("", 0).child(root);
+    } catch (XMLStreamException _) {
+      throw malformed("it is not well-formed");
+    }
+  }
+
+  List<Element> all(String child) {
+    return children.stream().filter(each -> each.name.equals(child)).toList();
+  }
+
+  Optional<String> text(String child) {
+    return all(child).stream().findFirst().map(Element::text);
+  }
+
+  /// A child that must be there.
+  Element child(String child) throws S3Exception {
+    return all(child).stream().findFirst().orElseThrow(() -> malformed(child + " is missing"));
+  }
+
+  static S3Exception malformed(String why) {
+    return Code.MALFORMED_XML.because("the XML of the request cannot be used: " + why);
+  }
+
+  private static final class Parser {
+    private final XMLStreamReader reader;
+    private int elements;
+
+    Parser(XMLStreamReader reader) {
+      this.reader = reader;
+    }
+
+    Element element(String name, int depth) throws XMLStreamException, S3Exception {
+      if (depth > MAX_DEPTH || ++elements > MAX_ELEMENTS) {
+        throw malformed("it is too deep, or has too many elements");
+      }
+      var text = new StringBuilder();
+      var children = new ArrayList<Element>();
+      while (true) {
+        switch (reader.next()) {
+          case XMLStreamConstants.START_ELEMENT ->
+              children.add(element(reader.getLocalName(), depth + 1));
+          case XMLStreamConstants.CHARACTERS, XMLStreamConstants.CDATA, XMLStreamConstants.SPACE ->
+              text.append(reader.getText());
+          case XMLStreamConstants.END_ELEMENT, XMLStreamConstants.END_DOCUMENT -> {
+            return new Element(name, text.toString(), children);
+          }
+          case XMLStreamConstants.COMMENT, XMLStreamConstants.PROCESSING_INSTRUCTION -> {}
+          default -> throw malformed("it has a document type or an entity");
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,31 @@
+package io.lumeo.s3;
+
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.Locale;
+import java.util.Optional;
+
+/// Times in headers.
+final class HttpDate {
+  /// The JDK's RFC 1123 writes a day with one digit, which Go's clients refuse.
+  private static final DateTimeFormatter FIXED =
+      DateTimeFormatter.ofPattern("EEE, dd MMM uuuu HH:mm:ss 'GMT'", Locale.US)
+          .withZone(ZoneOffset.UTC);
+
+  private HttpDate() {}
+
+  static String format(Instant time) {
+    return FIXED.format(time);
+  }
+
+  /// Empty if it is none.
+  static Optional<Instant> parse(String text) {
+    try {
+      return Optional.of(DateTimeFormatter.RFC_1123_DATE_TIME.parse(text, Instant::from));
+    } catch (DateTimeParseException _) {
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,21 @@
+package io.lumeo.s3;
+
+import io.lumeo.s3.S3Exception.Code;
+import org.jspecify.annotations.Nullable;
+
+/// How a list writes keys: as they are, or percent-encoded.
+///
+/// @param type the value of `encoding-type`; null if there is none
+record KeyEncoding(@Nullable String type) {
+  static KeyEncoding of(Request request) throws S3Exception {
+    var type = request.query().get("encoding-type");
+    if (type != null && !type.equals("url")) {
+      throw Code.INVALID_ARGUMENT.because("'encoding-type' can only be 'url'");
+    }
+    return new KeyEncoding(type);
+  }
+
+  @Nullable String encode(@Nullable String key) {
+    return type == null || key == null ? key : PercentCoding.encodePath(key);
+  }
+}

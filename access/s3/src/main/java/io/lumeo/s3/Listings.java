@@ -1,0 +1,160 @@
+package io.lumeo.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.accounts.Role;
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.FilePage;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileQuery.Scope;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.s3.S3Exception.Code;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.List;
+
+/// The three lists of a bucket's objects. Each answer is one page of the masters.
+final class Listings {
+  private final FileStore files;
+  private final Buckets buckets;
+
+  /// A page, and its result with what the three have in common.
+  private record Begun(FilePage page, Xml result, String prefix, KeyEncoding encoding) {}
+
+  Listings(FileStore files, Buckets buckets) {
+    this.files = files;
+    this.buckets = buckets;
+  }
+
+  Response objects(Call call) throws IOException {
+    return call.request().parameter("list-type").orElse("").equals("2")
+        ? second(call)
+        : first(call);
+  }
+
+  private Response first(Call call) throws IOException {
+    var marker = call.request().parameter("marker").orElse("");
+    var list = begin(call, "ListBucketResult", Scope.CURRENT, marker, 0);
+    // The SDK does not decode the prefix of this list.
+    list.result().add("Prefix", list.prefix()).add("Marker", list.encoding().encode(marker));
+    var next = list.page().next();
+    if (next != null) {
+      list.result().add("NextMarker", list.encoding().encode(call.keyOf(next.after())));
+    }
+    return end(call, list, true);
+  }
+
+  private Response second(Call call) throws IOException {
+    var token = call.request().query().get("continuation-token");
+    var start = call.request().parameter("start-after");
+    var after = token == null || token.isEmpty() ? start.orElse("") : keyOfToken(token);
+    var list = begin(call, "ListBucketResult", Scope.CURRENT, after, 0);
+    list.result()
+        .add("Prefix", list.encoding().encode(list.prefix()))
+        .add("KeyCount", list.page().files().size() + list.page().folders().size())
+        .add("ContinuationToken", token)
+        .add("StartAfter", list.encoding().encode(start.orElse(null)));
+    var next = list.page().next();
+    if (next != null) {
+      var key = call.keyOf(next.after()).getBytes(UTF_8);
+      list.result()
+          .add(
+              "NextContinuationToken", Base64.getUrlEncoder().withoutPadding().encodeToString(key));
+    }
+    return end(call, list, call.request().parameter("fetch-owner").orElse("").equals("true"));
+  }
+
+  /// Without versioning each object is its version `null`, and the trash is not shown.
+  Response versions(Call call) throws IOException {
+    var marker = call.request().parameter("key-marker").orElse("");
+    var version = call.request().parameter("version-id-marker").orElse("");
+    boolean versioned = buckets.isVersioned(call.bucket());
+    long after = version.isEmpty() || version.equals(Versions.NULL) ? 0 : Versions.id(version);
+    var scope = versioned ? Scope.VERSIONS : Scope.CURRENT;
+    var list = begin(call, "ListVersionsResult", scope, marker, versioned ? after : 0);
+    list.result()
+        .add("Prefix", list.encoding().encode(list.prefix()))
+        .add("KeyMarker", list.encoding().encode(marker))
+        .add("VersionIdMarker", version);
+    var next = list.page().next();
+    if (next != null) {
+      list.result()
+          .add("NextKeyMarker", list.encoding().encode(call.keyOf(next.after())))
+          .add(
+              "NextVersionIdMarker",
+              next.afterVersion() == 0 ? Versions.NULL : next.afterVersion());
+    }
+    for (var file : list.page().files()) {
+      list.result()
+          .add(
+              entry(call, list, file.deleteMarker() ? "DeleteMarker" : "Version", file)
+                  .add("VersionId", versioned ? file.id() : Versions.NULL)
+                  .add("IsLatest", file.latest())
+                  .add(BucketOperations.owner("Owner")));
+    }
+    return withFolders(call, list);
+  }
+
+  private Begun begin(Call call, String root, Scope scope, String afterKey, long afterVersion)
+      throws IOException {
+    var request = call.request();
+    var prefix = request.parameter("prefix").orElse("");
+    var path = call.path(Role.VIEWER, call.bucket(), prefix);
+    var delimiter = request.parameter("delimiter").orElse("");
+    var encoding = KeyEncoding.of(request);
+    int limit = Math.min(request.count("max-keys", FileQuery.MAX_LIMIT), FileQuery.MAX_LIMIT);
+    var after = afterKey.isEmpty() ? "" : call.bucket() + "/" + afterKey;
+    var page =
+        limit == 0
+            ? new FilePage(List.of(), List.of(), null)
+            : files.list(new FileQuery(scope, path, delimiter, after, afterVersion, limit));
+    if (page.files().isEmpty() && page.folders().isEmpty()) {
+      buckets.require(call.bucket());
+    }
+    var result =
+        Xml.result(root)
+            .add("Name", call.bucket())
+            .add("Delimiter", delimiter.isEmpty() ? null : encoding.encode(delimiter))
+            .add("MaxKeys", limit)
+            .add("EncodingType", encoding.type())
+            .add("IsTruncated", page.next() != null);
+    return new Begun(page, result, prefix, encoding);
+  }
+
+  private static Response end(Call call, Begun list, boolean withOwner) {
+    for (var file : list.page().files()) {
+      var entry = entry(call, list, "Contents", file);
+      list.result().add(withOwner ? entry.add(BucketOperations.owner("Owner")) : entry);
+    }
+    return withFolders(call, list);
+  }
+
+  private static Xml entry(Call call, Begun list, String element, FileVersion file) {
+    var entry =
+        new Xml(element)
+            .add("Key", list.encoding().encode(call.keyOf(file.path())))
+            .add("LastModified", file.modifiedAt());
+    return file.deleteMarker()
+        ? entry
+        : entry
+            .add("ETag", Conditions.quoted(file.etag()))
+            .add("Size", file.sizeBytes())
+            .add("StorageClass", "STANDARD");
+  }
+
+  private static Response withFolders(Call call, Begun list) {
+    for (var folder : list.page().folders()) {
+      list.result()
+          .add(new Xml("CommonPrefixes").add("Prefix", list.encoding().encode(call.keyOf(folder))));
+    }
+    return Response.of(list.result());
+  }
+
+  private static String keyOfToken(String token) throws S3Exception {
+    try {
+      return new String(Base64.getUrlDecoder().decode(token), UTF_8);
+    } catch (IllegalArgumentException _) {
+      throw Code.INVALID_ARGUMENT.because("the continuation token is not one that was given");
+    }
+  }
+}

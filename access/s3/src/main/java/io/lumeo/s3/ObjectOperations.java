@@ -1,0 +1,150 @@
+package io.lumeo.s3;
+
+import io.lumeo.accounts.Role;
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.s3.S3Exception.Code;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/// Puts, gets and copies objects.
+final class ObjectOperations {
+  private final FileStore files;
+  private final Buckets buckets;
+  private final Versions versions;
+
+  ObjectOperations(FileStore files, Buckets buckets, Versions versions) {
+    this.files = files;
+    this.buckets = buckets;
+    this.versions = versions;
+  }
+
+  Response put(Call call) throws IOException {
+    var path = call.path(Role.OPERATOR);
+    var metadata = new HashMap<>(Metadata.of(call.request()));
+    var precondition = Conditions.ofWrite(call.request());
+    var body =
+        call.payload().checksummed(null, sum -> metadata.put(sum.algorithm().header(), sum.text()));
+    body.requireFramed();
+    buckets.requireAndKeep(call.bucket());
+    var file = files.put(path, body, body.expectedBytes(), metadata, precondition);
+    return Response.empty(200)
+        .with("etag", Conditions.quoted(file.etag()))
+        .with(checksum(file))
+        .with(versions.header(Versions.HEADER, file));
+  }
+
+  /// `GET` and `HEAD`.
+  Response get(Call call) throws IOException {
+    return versions.use(() -> versions.target(call), file -> get(call.request(), file));
+  }
+
+  private Response get(Request request, FileVersion file) throws IOException {
+    var headers = headers(request, file);
+    var conditions = new Conditions(request, "");
+    conditions.requireMatch(file);
+    if (conditions.isNotModified(file)) {
+      return Response.empty(304).with(headers);
+    }
+    if (request.count("partNumber", 1) != 1) {
+      throw Code.INVALID_PART.because("a stored object is one part; ask for a range");
+    }
+    var range =
+        conditions.allowsRange(file)
+            ? ByteRange.requested(request.header("range").orElse(""), file.sizeBytes())
+            : Optional.<ByteRange>empty();
+    if (range.isPresent()) {
+      headers.put("content-range", range.get().within(file.sizeBytes()));
+    } else if (request.header("x-amz-checksum-mode").orElse("").equals("ENABLED")) {
+      headers.putAll(checksum(file));
+    }
+    var wanted = range.orElse(new ByteRange(0, file.sizeBytes()));
+    var body =
+        request.method().equals("HEAD")
+            ? InputStream.nullInputStream()
+            : begun(files.read(file, wanted.offset(), wanted.lengthBytes()));
+    return new Response(range.isPresent() ? 206 : 200, headers, wanted.lengthBytes(), body);
+  }
+
+  /// Fetches the first bytes now, so that a file which cannot be read gets an error in place of a
+  /// broken connection.
+  private static InputStream begun(InputStream file) throws IOException {
+    var body = new BufferedInputStream(file);
+    try {
+      body.mark(1);
+      var _ = body.read();
+      body.reset();
+      return body;
+    } catch (IOException e) {
+      try (body) {
+        throw e;
+      }
+    }
+  }
+
+  /// Moves no bytes, so it has no limit of size.
+  Response copy(Call call) throws IOException {
+    var path = call.path(Role.OPERATOR);
+    return versions.use(() -> versions.source(call), source -> copy(call, source, path));
+  }
+
+  private Response copy(Call call, FileVersion source, String path) throws IOException {
+    var request = call.request();
+    var metadata =
+        switch (request.header("x-amz-metadata-directive").orElse("COPY")) {
+          case "COPY" -> null;
+          case "REPLACE" -> new HashMap<>(Metadata.of(request));
+          default ->
+              throw Code.INVALID_ARGUMENT.because("the metadata directive is COPY or REPLACE");
+        };
+    if (metadata != null) {
+      Checksum.Value.in(source.metadata())
+          .ifPresent(sum -> metadata.put(sum.algorithm().header(), sum.text()));
+    } else if (source.path().equals(path)
+        && !request.header(Versions.COPY_SOURCE).orElse("").contains("?")) {
+      throw Code.INVALID_REQUEST.because("a copy of an object to itself must replace its metadata");
+    }
+    buckets.requireAndKeep(call.bucket());
+    var file = files.copy(source.id(), path, metadata, Conditions.ofWrite(request));
+    var result =
+        Xml.result("CopyObjectResult")
+            .add("LastModified", file.modifiedAt())
+            .add("ETag", Conditions.quoted(file.etag()));
+    return Response.of(result)
+        .with(versions.header(Versions.HEADER, file))
+        .with(versions.header("x-amz-copy-source-version-id", source));
+  }
+
+  Response acl(Call call) throws IOException {
+    versions.target(call);
+    return BucketOperations.privateAcl();
+  }
+
+  /// No object has any; clients ask before they copy.
+  Response tags(Call call) throws IOException {
+    versions.target(call);
+    return Response.of(Xml.result("Tagging").add(new Xml("TagSet")));
+  }
+
+  private Map<String, String> headers(Request request, FileVersion file) throws IOException {
+    var headers = new HashMap<>(Metadata.headers(file.metadata()));
+    for (var name : Metadata.STANDARD) {
+      request
+          .parameter("response-" + name)
+          .ifPresent(value -> headers.put(name, Metadata.printable(value)));
+    }
+    headers.put("etag", Conditions.quoted(file.etag()));
+    headers.put("last-modified", HttpDate.format(file.modifiedAt()));
+    headers.put("accept-ranges", "bytes");
+    headers.putAll(versions.header(Versions.HEADER, file));
+    return headers;
+  }
+
+  private static Map<String, String> checksum(FileVersion file) {
+    return Checksum.Value.in(file.metadata()).map(Checksum.Value::headers).orElse(Map.of());
+  }
+}

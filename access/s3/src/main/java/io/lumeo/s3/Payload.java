@@ -1,0 +1,193 @@
+package io.lumeo.s3;
+
+import io.lumeo.s3.S3Exception.Code;
+import java.io.IOException;
+import java.io.InputStream;
+import java.security.MessageDigest;
+import java.util.Base64;
+import java.util.EnumMap;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// The decoded body of a request. It ends only if it is all that the request says of it: length,
+/// signatures, `Content-MD5` and checksum. Otherwise it throws, so whoever stores it stores
+/// nothing.
+final class Payload extends BulkInput {
+  /// Of an object that is put at once, and of a part.
+  static final long MAX_BYTES = 5L << 30;
+
+  private static final String TRAILER = "x-amz-trailer";
+
+  private final Request request;
+  private final InputStream decoded;
+  private final Map<Checksum, MessageDigest> digests = new EnumMap<>(Checksum.class);
+  private final byte @Nullable [] signedSha256;
+  private final byte @Nullable [] md5;
+
+  /// Negative if it is not known.
+  private final long lengthBytes;
+
+  private @Nullable Checksum algorithm;
+  private Consumer<Checksum.Value> onChecksum = _ -> {};
+  private long countBytes;
+  private boolean proved;
+
+  Payload(Request request, SignatureChain chain) throws S3Exception {
+    this.request = request;
+    var mode = request.header(Signature.CONTENT_SHA256).orElse(Signature.UNSIGNED_PAYLOAD);
+    signedSha256 = mode.matches("\\p{XDigit}{64}") ? HexFormat.of().parseHex(mode) : null;
+    decoded = signedSha256 == null ? decode(request.body(), mode, chain) : request.body();
+    lengthBytes =
+        length(decoded instanceof ChunkedBody ? "x-amz-decoded-content-length" : "content-length");
+    md5 = md5(request);
+    if (signedSha256 != null) {
+      compute(Checksum.SHA256);
+    }
+    if (md5 != null) {
+      compute(Checksum.MD5);
+    }
+  }
+
+  /// 0 if it is not known.
+  long expectedBytes() {
+    return Math.max(0, lengthBytes);
+  }
+
+  /// Refuses a request that does not say where its body ends: it would store nothing, in place of
+  /// what its sender meant.
+  void requireFramed() throws S3Exception {
+    if (request.header("content-length").or(() -> request.header("transfer-encoding")).isEmpty()) {
+      throw Code.MISSING_CONTENT_LENGTH.because("the request has no Content-Length");
+    }
+  }
+
+  /// Has the checksum proved that the request gives, in a header or a trailer. Call it before the
+  /// first read.
+  ///
+  /// @param wanted is computed even if the request gives none; null for no such
+  /// @param then is told the checksum, if there is one, just before the stream ends
+  Payload checksummed(@Nullable Checksum wanted, Consumer<Checksum.Value> then) throws S3Exception {
+    algorithm = wanted;
+    onChecksum = then;
+    var trailer = request.header(TRAILER);
+    if (trailer.isPresent()) {
+      choose(Checksum.named(trailer.get().replaceFirst("(?i)^x-amz-checksum-", "")));
+    }
+    for (var each : Checksum.values()) {
+      if (request.header(each.header()).isPresent()) {
+        choose(each);
+      }
+    }
+    if (algorithm != null) {
+      compute(algorithm);
+    }
+    return this;
+  }
+
+  @Override
+  int readSome(byte[] bytes, int from, int mostBytes) throws IOException {
+    if (proved) {
+      return -1;
+    }
+    int count = decoded.read(bytes, from, mostBytes);
+    if (count < 0) {
+      prove();
+      proved = true;
+      return -1;
+    }
+    countBytes += count;
+    requireFits(countBytes);
+    digests.values().forEach(digest -> digest.update(bytes, from, count));
+    return count;
+  }
+
+  private void prove() throws S3Exception {
+    if (lengthBytes >= 0 && countBytes != lengthBytes) {
+      throw Code.INCOMPLETE_BODY.because(
+          "the body has %d bytes, not %d as was said".formatted(countBytes, lengthBytes));
+    }
+    var sums = new EnumMap<Checksum, byte[]>(Checksum.class);
+    digests.forEach((kind, digest) -> sums.put(kind, digest.digest()));
+    if (signedSha256 != null && !MessageDigest.isEqual(signedSha256, sums.get(Checksum.SHA256))) {
+      throw Code.CONTENT_SHA256_MISMATCH.because("the body is not the one that was signed");
+    }
+    if (md5 != null && !MessageDigest.isEqual(md5, sums.get(Checksum.MD5))) {
+      throw Code.BAD_DIGEST.because("the body does not match its Content-MD5");
+    }
+    if (algorithm != null) {
+      var value = new Checksum.Value(algorithm, Objects.requireNonNull(sums.get(algorithm)));
+      prove(value);
+      onChecksum.accept(value);
+    }
+  }
+
+  /// A trailer that was announced and does not come is a mismatch.
+  private void prove(Checksum.Value value) throws S3Exception {
+    var name = value.algorithm().header();
+    var trailers =
+        decoded instanceof ChunkedBody chunks ? chunks.trailers() : Map.<String, String>of();
+    var trailed = request.header(TRAILER).map(_ -> trailers.getOrDefault(name, ""));
+    if (differs(value, request.header(name)) || differs(value, trailed)) {
+      throw Code.BAD_DIGEST.because("the body does not match its " + name);
+    }
+  }
+
+  private static boolean differs(Checksum.Value value, Optional<String> claimed) {
+    return claimed.isPresent() && !claimed.get().equals(value.text());
+  }
+
+  private void choose(Checksum given) throws S3Exception {
+    if (algorithm != null && algorithm != given) {
+      throw Code.INVALID_REQUEST.because(
+          "give one checksum: this has %s where %s is expected".formatted(given, algorithm));
+    }
+    algorithm = given;
+  }
+
+  private void compute(Checksum kind) {
+    digests.computeIfAbsent(kind, Checksum::begin);
+  }
+
+  private static InputStream decode(InputStream body, String mode, SignatureChain chain)
+      throws S3Exception {
+    return switch (mode) {
+      case Signature.UNSIGNED_PAYLOAD -> body;
+      case "STREAMING-UNSIGNED-PAYLOAD-TRAILER" -> new ChunkedBody(body, null);
+      case "STREAMING-AWS4-HMAC-SHA256-PAYLOAD", "STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER" ->
+          new ChunkedBody(body, chain);
+      default ->
+          throw Code.INVALID_ARGUMENT.because(
+              Signature.CONTENT_SHA256 + " is neither a hash nor a known kind of payload");
+    };
+  }
+
+  private long length(String header) throws S3Exception {
+    var text = request.header(header).orElse(null);
+    if (text == null) {
+      return -1;
+    }
+    if (!text.matches("\\d{1,18}")) {
+      throw Code.INVALID_ARGUMENT.because(header + " is not a number of bytes");
+    }
+    requireFits(Long.parseLong(text));
+    return Long.parseLong(text);
+  }
+
+  static void requireFits(long bytes) throws S3Exception {
+    if (bytes > MAX_BYTES) {
+      throw Code.ENTITY_TOO_LARGE.because("a body has 5 GiB at most; upload more in parts");
+    }
+  }
+
+  private static byte @Nullable [] md5(Request request) throws S3Exception {
+    var text = request.header("content-md5").orElse(null);
+    if (text != null && !text.matches("[A-Za-z0-9+/]{22}==")) {
+      throw Code.INVALID_DIGEST.because("Content-MD5 is not 16 bytes in Base64");
+    }
+    return text == null ? null : Base64.getDecoder().decode(text);
+  }
+}

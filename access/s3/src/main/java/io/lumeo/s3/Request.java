@@ -1,0 +1,75 @@
+package io.lumeo.s3;
+
+import io.lumeo.s3.S3Exception.Code;
+import java.io.InputStream;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/// An HTTP request, not yet believed.
+///
+/// @param path decoded, and not normalised: `..` and `//` are part of a key
+/// @param query decoded
+/// @param headers by their names in lower case; the values of one name are joined by commas
+/// @param body as it was sent; a client that waits for `100 Continue` gets it at the first read
+record Request(
+    String method,
+    String path,
+    Map<String, String> query,
+    Map<String, String> headers,
+    InputStream body) {
+  /// From path and query as they were sent.
+  static Request of(
+      String method, String path, String query, Map<String, String> headers, InputStream body)
+      throws S3Exception {
+    if (!path.startsWith("/")) {
+      throw Code.INVALID_URI.because("the path does not begin with a slash");
+    }
+    return new Request(method, PercentCoding.decode(path), parameters(query), headers, body);
+  }
+
+  static Map<String, String> parameters(String query) throws S3Exception {
+    var parameters = new HashMap<String, String>();
+    for (var pair : query.replace('+', ' ').split("&", -1)) {
+      var sides = pair.split("=", 2);
+      var value = sides.length == 2 ? PercentCoding.decode(sides[1]) : "";
+      if (!pair.isEmpty() && parameters.put(PercentCoding.decode(sides[0]), value) != null) {
+        throw Code.INVALID_ARGUMENT.because("a parameter is given twice");
+      }
+    }
+    return parameters;
+  }
+
+  Optional<String> header(String name) {
+    return Optional.ofNullable(headers.get(name));
+  }
+
+  Optional<String> parameter(String name) {
+    return Optional.ofNullable(query.get(name));
+  }
+
+  /// A parameter that is a count.
+  int count(String name, int otherwise) throws S3Exception {
+    var text = query.get(name);
+    if (text != null && !text.matches("\\d{1,18}")) {
+      throw Code.INVALID_ARGUMENT.because("'%s' must be a whole number".formatted(name));
+    }
+    return text == null ? otherwise : (int) Math.min(Long.parseLong(text), Integer.MAX_VALUE);
+  }
+
+  /// With the `x-amz-` parameters as headers, which is how a presigned URL carries them.
+  Request hoisted() {
+    var all = new HashMap<>(headers);
+    var rest = new HashMap<String, String>();
+    query.forEach((name, value) -> {
+      var lower = name.toLowerCase(Locale.ROOT);
+      if (lower.startsWith("x-amz-")) {
+        all.putIfAbsent(lower, value);
+      } else {
+        rest.put(name, value);
+      }
+    });
+    return new Request(method, path, rest, all, body);
+  }
+}

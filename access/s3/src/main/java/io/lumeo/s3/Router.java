@@ -1,0 +1,126 @@
+package io.lumeo.s3;
+
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.s3.S3Exception.Code;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/// Finds the operation that a call means. What is not supported is refused, never ignored: a `PUT`
+/// of a retention must not replace the object, and a client that asks for encryption must not
+/// believe that it has it.
+final class Router {
+  /// The parameters that do not choose an operation.
+  private static final Pattern ARGUMENT =
+      Pattern.compile(
+          "prefix|delimiter|encoding-type|list-type|continuation-token|start-after|fetch-owner"
+              + "|(key-|version-id-|upload-id-|part-number-)?marker|max-(keys|uploads|parts|buckets)"
+              + "|versionId|response-.*|x-id");
+
+  private static final Pattern UNSUPPORTED_HEADER =
+      Pattern.compile(
+          "x-amz-((copy-source-)?server-side-encryption.*|object-lock-.*|grant-.*|tagging"
+              + "|website-redirect-location|write-offset-bytes|if-match-.*|rename-source"
+              + "|checksum-xxhash.*|(source-)?expected-bucket-owner)");
+
+  /// Headers that are accepted with the values that ask for what is so anyway.
+  private static final Map<String, Set<String>> ONLY =
+      Map.of(
+          "x-amz-acl", Set.of("private", "bucket-owner-full-control"),
+          "x-amz-storage-class", Set.of("STANDARD"),
+          "x-amz-bucket-object-lock-enabled", Set.of("false", "False"));
+
+  private final BucketOperations buckets;
+  private final Listings listings;
+  private final ObjectOperations objects;
+  private final Deletions deletions;
+  private final Uploads uploads;
+
+  Router(FileStore files, InstantSource clock) {
+    var all = new Buckets(files, clock);
+    var versions = new Versions(files, all);
+    buckets = new BucketOperations(all);
+    listings = new Listings(files, all);
+    objects = new ObjectOperations(files, all, versions);
+    deletions = new Deletions(files, all, versions);
+    uploads = new Uploads(files, all, versions);
+  }
+
+  Response answer(Call call) throws IOException {
+    requireSupported(call.request());
+    var operation = operation(call.request());
+    if (call.request().path().equals("/")) {
+      if (!operation.equals("GET")) {
+        throw unsupported(operation);
+      }
+      return buckets.list(call);
+    }
+    if (!Buckets.isName(call.bucket())) {
+      throw operation.equals("PUT") && call.key().isEmpty()
+          ? Code.INVALID_BUCKET_NAME.because(Buckets.NAME_RULE)
+          : Buckets.missing();
+    }
+    return call.key().isEmpty() ? ofBucket(operation, call) : ofObject(operation, call);
+  }
+
+  private Response ofBucket(String operation, Call call) throws IOException {
+    return switch (operation) {
+      case "PUT" -> buckets.create(call);
+      case "HEAD" -> buckets.head(call);
+      case "DELETE" -> buckets.delete(call);
+      case "GET ?location" -> buckets.location(call);
+      case "GET ?acl" -> buckets.acl(call);
+      case "GET ?versioning" -> buckets.versioning(call);
+      case "PUT ?versioning" -> buckets.setVersioning(call);
+      case "GET" -> listings.objects(call);
+      case "GET ?versions" -> listings.versions(call);
+      case "GET ?uploads" -> uploads.list(call);
+      case "POST ?delete" -> deletions.many(call);
+      default -> throw unsupported(operation);
+    };
+  }
+
+  private Response ofObject(String operation, Call call) throws IOException {
+    boolean isCopy = call.request().header(Versions.COPY_SOURCE).isPresent();
+    return switch (operation) {
+      case "PUT" -> isCopy ? objects.copy(call) : objects.put(call);
+      case "GET", "HEAD", "GET ?partNumber", "HEAD ?partNumber" -> objects.get(call);
+      case "GET ?acl" -> objects.acl(call);
+      case "GET ?tagging" -> objects.tags(call);
+      case "DELETE" -> deletions.one(call);
+      case "POST ?uploads" -> uploads.begin(call);
+      case "PUT ?partNumber ?uploadId" -> isCopy ? uploads.copyPart(call) : uploads.putPart(call);
+      case "GET ?uploadId" -> uploads.parts(call);
+      case "POST ?uploadId" -> uploads.complete(call);
+      case "DELETE ?uploadId" -> uploads.abort(call);
+      default -> throw unsupported(operation);
+    };
+  }
+
+  private static String operation(Request request) {
+    return request.query().keySet().stream()
+        .filter(name -> !ARGUMENT.matcher(name).matches())
+        .sorted()
+        .map(name -> " ?" + PercentCoding.encode(name))
+        .collect(Collectors.joining("", request.method(), ""));
+  }
+
+  private static void requireSupported(Request request) throws S3Exception {
+    for (var header : request.headers().entrySet()) {
+      var values = ONLY.get(header.getKey());
+      if (!header.getValue().isEmpty()
+          && (values == null
+              ? UNSUPPORTED_HEADER.matcher(header.getKey()).matches()
+              : !values.contains(header.getValue()))) {
+        throw unsupported("what the header %s asks for".formatted(header.getKey()));
+      }
+    }
+  }
+
+  private static S3Exception unsupported(String what) {
+    return Code.NOT_IMPLEMENTED.because(what + " is not supported");
+  }
+}

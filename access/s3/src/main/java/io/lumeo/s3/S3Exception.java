@@ -1,0 +1,107 @@
+package io.lumeo.s3;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import java.io.IOException;
+import java.util.Map;
+
+/// A refusal, as S3 tells it. It is an [IOException] so that a body can fail with it while it is
+/// being stored.
+final class S3Exception extends IOException {
+  private static final long serialVersionUID = 1;
+
+  /// The error codes of S3 that are used here.
+  enum Code {
+    ACCESS_DENIED(403, "AccessDenied"),
+    AUTHORIZATION_HEADER_MALFORMED(400, "AuthorizationHeaderMalformed"),
+    AUTHORIZATION_QUERY_MALFORMED(400, "AuthorizationQueryParametersError"),
+    BAD_DIGEST(400, "BadDigest"),
+    BUCKET_NOT_EMPTY(409, "BucketNotEmpty"),
+    CONTENT_SHA256_MISMATCH(400, "XAmzContentSHA256Mismatch"),
+    ENTITY_TOO_LARGE(400, "EntityTooLarge"),
+    ENTITY_TOO_SMALL(400, "EntityTooSmall"),
+    INCOMPLETE_BODY(400, "IncompleteBody"),
+    INSUFFICIENT_STORAGE(507, "InsufficientStorage"),
+    INTERNAL_ERROR(500, "InternalError"),
+    INVALID_ACCESS_KEY_ID(403, "InvalidAccessKeyId"),
+    INVALID_ARGUMENT(400, "InvalidArgument"),
+    INVALID_BUCKET_NAME(400, "InvalidBucketName"),
+    INVALID_DIGEST(400, "InvalidDigest"),
+    INVALID_PART(400, "InvalidPart"),
+    INVALID_PART_ORDER(400, "InvalidPartOrder"),
+    INVALID_RANGE(416, "InvalidRange"),
+    INVALID_REQUEST(400, "InvalidRequest"),
+    INVALID_URI(400, "InvalidURI"),
+    KEY_TOO_LONG(400, "KeyTooLongError"),
+    MALFORMED_XML(400, "MalformedXML"),
+    METADATA_TOO_LARGE(400, "MetadataTooLarge"),
+    METHOD_NOT_ALLOWED(405, "MethodNotAllowed"),
+    MISSING_CONTENT_LENGTH(411, "MissingContentLength"),
+    NO_SUCH_BUCKET(404, "NoSuchBucket"),
+    NO_SUCH_KEY(404, "NoSuchKey"),
+    NO_SUCH_UPLOAD(404, "NoSuchUpload"),
+    NO_SUCH_VERSION(404, "NoSuchVersion"),
+    NOT_IMPLEMENTED(501, "NotImplemented"),
+    PRECONDITION_FAILED(412, "PreconditionFailed"),
+    REQUEST_TIME_TOO_SKEWED(403, "RequestTimeTooSkewed"),
+    SERVICE_UNAVAILABLE(503, "ServiceUnavailable"),
+    SIGNATURE_DOES_NOT_MATCH(403, "SignatureDoesNotMatch"),
+    SLOW_DOWN(503, "SlowDown");
+
+    final int status;
+    final String text;
+
+    Code(int status, String text) {
+      this.status = status;
+      this.text = text;
+    }
+
+    S3Exception because(String message) {
+      return new S3Exception(this, message, Map.of());
+    }
+  }
+
+  private final Code code;
+  private final transient Map<String, String> headers;
+
+  /// @param headers that the response has besides the usual
+  S3Exception(Code code, String message, Map<String, String> headers) {
+    super(message);
+    this.code = code;
+    this.headers = headers;
+  }
+
+  /// A failure in the terms of S3. What only an operator can use is left to the log.
+  static S3Exception of(Exception failure) {
+    return switch (failure) {
+      case S3Exception refusal -> refusal;
+      case ClusterException cluster -> of(cluster);
+      default -> internal();
+    };
+  }
+
+  private static S3Exception of(ClusterException failure) {
+    return switch (failure.code()) {
+      case NOT_FOUND -> Code.NO_SUCH_KEY.because("there is no such object");
+      case STALE, ALREADY_EXISTS ->
+          Code.PRECONDITION_FAILED.because("the object is not as the request demands");
+      case INVALID, REFUSED -> Code.INVALID_REQUEST.because(String.valueOf(failure.getMessage()));
+      case NO_SPACE -> Code.INSUFFICIENT_STORAGE.because("the cluster is full");
+      case BUSY -> Code.SLOW_DOWN.because("the cluster is busy; try again");
+      case UNREACHABLE, NOT_LEADER, LEASE_LOST, NO_SESSION, OUT_OF_ORDER ->
+          Code.SERVICE_UNAVAILABLE.because("the cluster does not answer; try again");
+      case DENIED, DAMAGED, FAILED -> internal();
+    };
+  }
+
+  private static S3Exception internal() {
+    return Code.INTERNAL_ERROR.because("the request has failed; the gateway's log says why");
+  }
+
+  Code code() {
+    return code;
+  }
+
+  Map<String, String> headers() {
+    return headers;
+  }
+}

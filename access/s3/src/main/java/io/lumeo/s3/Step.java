@@ -1,0 +1,8 @@
+package io.lumeo.s3;
+
+import java.io.IOException;
+
+/// Work that asks the cluster.
+interface Step<T> {
+  T run() throws IOException;
+}

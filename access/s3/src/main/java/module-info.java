@@ -1,0 +1,14 @@
+import org.jspecify.annotations.NullMarked;
+
+/// The files of a cluster over the protocol of S3, and its access keys.
+@NullMarked
+module io.lumeo.s3 {
+  requires transitive io.lumeo.accounts;
+  requires transitive io.lumeo.cluster.files;
+  requires transitive io.lumeo.http;
+  requires io.helidon.webserver;
+  requires java.xml;
+  requires static transitive org.jspecify;
+
+  exports io.lumeo.s3;
+}

@@ -1,0 +1,38 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.http.Certificates;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Where a gateway serves S3.
+///
+/// @param certificates null for plain HTTP, which is for loopback only
+public record S3Endpoint(InetSocketAddress address, @Nullable Certificates certificates) {
+  static Optional<S3Endpoint> read(Keys keys) throws StorageException {
+    var address = keys.socketAddress("s3_address");
+    var chain = keys.path("s3_certificate");
+    var key = keys.path("s3_key");
+    if (chain.isPresent() != key.isPresent() || (chain.isPresent() && address.isEmpty())) {
+      throw keys.wrong("s3_certificate", "and 's3_key' go together, and need 's3_address'");
+    }
+    if (chain.isEmpty() && address.filter(it -> !it.getAddress().isLoopbackAddress()).isPresent()) {
+      throw keys.wrong(
+          "s3_address",
+          "is beyond this machine, where all could read what is sent; give 's3_certificate' and 's3_key', or listen on 127.0.0.1");
+    }
+    var certificates = chain.map(it -> new Certificates(it, key.orElseThrow())).orElse(null);
+    return address.map(it -> new S3Endpoint(it, certificates));
+  }
+
+  /// What clients take as their endpoint.
+  public String url() {
+    var host = address.getHostString();
+    return "%s://%s:%d"
+        .formatted(
+            certificates == null ? "http" : "https",
+            host.contains(":") ? "[" + host + "]" : host,
+            address.getPort());
+  }
+}

@@ -1,0 +1,90 @@
+package io.lumeo.compatibility;
+
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// A cluster in this process whose first gateway serves S3 over HTTP, and whose second over TLS.
+///
+/// @param certificate of the second, which has signed it itself
+record S3Cluster(InProcessCluster nodes, Path certificate) implements Closeable {
+  /// An access key.
+  record Key(String id, String secret) {}
+
+  static S3Cluster start(Path folder) throws IOException {
+    var address = LocalCluster.randomLoopback();
+    var own = new ClusterFolder(folder.resolve("c"));
+    LocalCluster.create(own, new LocalCluster.Shape(1, 1, 2, address)).withS3();
+    var certificate = folder.resolve("s3.pem");
+    var key = folder.resolve("s3.key");
+    Tool.of(
+            List.of(
+                "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+                    .split(" ", -1)))
+        .run(
+            "-subj",
+            "/CN=s3",
+            "-addext",
+            "subjectAltName=IP:" + address,
+            "-out",
+            certificate,
+            "-keyout",
+            key)
+        .expectSuccess();
+    var second = own.path().resolve("configs/gateway-2.json");
+    var settings =
+        "{\"s3_address\": \"%s:10202\", \"s3_certificate\": \"%s\", \"s3_key\": \"%s\","
+            .formatted(address, certificate, key);
+    Files.writeString(second, settings + Files.readString(second).substring(1));
+    return new S3Cluster(InProcessCluster.start(LocalCluster.open(own)), certificate);
+  }
+
+  String http() {
+    return nodes.layout().s3Urls().getFirst();
+  }
+
+  String https() {
+    return nodes.layout().s3Urls().getLast();
+  }
+
+  Tool.Result lumeo(String line) {
+    return WholeCommand.run(
+        Stream.concat(Stream.of(line.split(" ", -1)), Stream.of("--dir", nodes.folder()))
+            .toArray());
+  }
+
+  /// @param arguments of `lumeo access-key create`
+  Key key(String arguments) {
+    var values =
+        lumeo("access-key create " + arguments)
+            .expectSuccess()
+            .stdout()
+            .lines()
+            .map(line -> line.split("=", 2)[1])
+            .toList();
+    return new Key(values.getFirst(), values.getLast());
+  }
+
+  /// A program that has a key in its environment.
+  static Tool client(Key key, String... command) {
+    return Tool.of(List.of(command))
+        .within(Timeouts.LONG_JOB)
+        .with("AWS_ACCESS_KEY_ID", key.id())
+        .with("AWS_SECRET_ACCESS_KEY", key.secret())
+        .with("no_proxy", "*");
+  }
+
+  @Override
+  public void close() throws IOException {
+    nodes.close();
+  }
+}

@@ -1,0 +1,196 @@
+"""What S3ClientsTest has the AWS SDK do. Two gateways serve one cluster, one of them over TLS."""
+
+import base64
+import contextlib
+import hashlib
+import http.client
+import io
+import os
+import time
+import unittest
+import urllib.parse
+import zlib
+
+import boto3
+from botocore.auth import S3SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.config import Config
+from botocore.exceptions import ClientError
+
+MIB = 1 << 20
+
+
+def client(endpoint="HTTP", key=None):
+    key_id, secret = os.environ[key].split() if key else (None, None)
+    return boto3.client(
+        "s3", endpoint_url=os.environ[endpoint], region_name="anywhere",
+        aws_access_key_id=key_id, aws_secret_access_key=secret,
+        config=Config(signature_version="s3v4", retries={"total_max_attempts": 1}))
+
+
+s3, tls, operator = client(), client("HTTPS"), client(key="OPERATOR")
+
+
+def base(digest):
+    return base64.b64encode(digest).decode()
+
+
+def connect():
+    return http.client.HTTPConnection(urllib.parse.urlsplit(os.environ["HTTP"]).netloc)
+
+
+def send(method, url, body=None, headers=None):
+    with contextlib.closing(connect()) as connection:
+        connection.request(method, url.removeprefix(os.environ["HTTP"]), body, headers or {})
+        response = connection.getresponse()
+        return response.status, response.read()
+
+
+def signed(path, body):
+    request = AWSRequest("PUT", os.environ["HTTP"] + path, data=body)
+    S3SigV4Auth(boto3.Session().get_credentials(), "s3", "anywhere").add_auth(request)
+    return dict(request.headers)
+
+
+def read(bucket, key, **more):
+    return tls.get_object(Bucket=bucket, Key=key, **more)["Body"].read()
+
+
+def keys(bucket):
+    return [each["Key"] for each in s3.list_objects_v2(Bucket=bucket).get("Contents", [])]
+
+
+class S3(unittest.TestCase):
+    def refused(self, code, call, **arguments):
+        with self.assertRaises(ClientError) as caught:
+            call(**arguments)
+        self.assertEqual(code, caught.exception.response["Error"]["Code"])
+
+    def test_a_folder_is_a_bucket(self):
+        self.assertIn("folder", [each["Name"] for each in s3.list_buckets()["Buckets"]])
+        file = s3.get_object(Bucket="folder", Key="file")
+        self.assertEqual((b"a file", {"owner": "anna"}), (file["Body"].read(), file["Metadata"]))
+        s3.delete_object(Bucket="folder", Key="file")
+        s3.put_object(Bucket="folder", Key="object", Body=b"an object", Metadata={"owner": "bo"})
+
+    def test_objects_have_any_name_and_are_listed_in_pages(self):
+        s3.create_bucket(Bucket="names")
+        names = ["../up", "/lead", "a", "a b+c%2F;d=e&?", "a/", "a//b", "a/b", "z\n<", "\u952e"]
+        for name in names:
+            s3.put_object(Bucket="names", Key=name, Body=name.encode())
+            self.assertEqual(name.encode(), read("names", name))
+        for version in "list_objects", "list_objects_v2":
+            pages = s3.get_paginator(version).paginate(Bucket="names", Delimiter="/", MaxKeys=1)
+            listed = pages.search("[Contents[].Key, CommonPrefixes[].Prefix][]")
+            self.assertEqual(["../", "/", "a", names[3], "a/"] + names[7:], list(listed))
+        self.refused("BucketNotEmpty", s3.delete_bucket, Bucket="names")
+        s3.delete_objects(Bucket="names", Delete={"Objects": [{"Key": name} for name in names]})
+        s3.delete_bucket(Bucket="names")
+        self.refused("NoSuchBucket", s3.get_object, Bucket="names", Key="a")
+
+    def test_ranges_conditions_copies_and_trailers(self):
+        s3.create_bucket(Bucket="plain")
+        at = {"Bucket": "plain", "Key": "k"}
+        etag = tls.put_object(**at, Body=b"0123456789", ChecksumAlgorithm="CRC32",
+                              Metadata={"content-type": "own"}, ContentType="text/plain")["ETag"]
+        self.assertEqual('"%s"' % hashlib.md5(b"0123456789").hexdigest(), etag)
+        self.assertEqual(b"789", read("plain", "k", Range="bytes=-3", IfMatch=etag))
+        self.refused("304", s3.get_object, **at, IfNoneMatch=etag)
+        self.refused("PreconditionFailed", s3.get_object, **at, IfMatch="other")
+        s3.copy_object(Bucket="plain", Key="copy", CopySource=at)
+        copy = s3.head_object(Bucket="plain", Key="copy", ChecksumMode="ENABLED")
+        self.assertEqual(
+            ("text/plain", {"content-type": "own"}, base(zlib.crc32(b"0123456789").to_bytes(4))),
+            (copy["ContentType"], copy["Metadata"], copy["ChecksumCRC32"]))
+        once = signed("/plain/k", b"x") | {"If-None-Match": "*"}
+        self.assertEqual(412, send("PUT", "/plain/k", b"x", once)[0])
+        url = s3.generate_presigned_url("get_object", at)
+        self.assertEqual((200, b"0123456789"), send("GET", url))
+        self.assertEqual(403, send("GET", url.replace("/k?", "/copy?"))[0])
+
+    def test_nothing_is_stored_that_is_not_as_was_said(self):
+        s3.create_bucket(Bucket="proved")
+        at = {"Bucket": "proved", "Key": "k", "Body": b"bytes"}
+        self.refused("BadDigest", s3.put_object, **at, ContentMD5=base(bytes(16)))
+        self.refused("BadDigest", s3.put_object, **at, ChecksumSHA256=base(bytes(32)))
+        self.refused("NotImplemented", s3.put_object, **at, ServerSideEncryption="AES256")
+        self.refused("NotImplemented", s3.put_object_legal_hold,
+                     Bucket="proved", Key="k", LegalHold={"Status": "ON"})
+        headers = signed("/proved/k", b"bytes")
+        self.assertIn(b"SHA256Mismatch", send("PUT", "/proved/k", b"other", headers)[1])
+        self.assertEqual(403, send("PUT", "/proved/k", b"bytes")[0])
+        url = s3.generate_presigned_url("put_object", {"Bucket": "proved", "Key": "k"})
+        for chunks in b"7fffffff\r\n", b"1" * 99, b"1\r\na\r\n0\r\nendless":
+            self.assertIn(b"InvalidRequest",
+                          send("PUT", url, chunks, {"Transfer-Encoding": "chunked"})[1])
+        with contextlib.closing(connect()) as cut:
+            cut.request("PUT", url.removeprefix(os.environ["HTTP"]), b"by", {"Content-Length": 5})
+            cut.sock.shutdown(1)
+            self.assertIn(b"IncompleteBody", cut.getresponse().read())
+        self.assertEqual([], keys("proved"))
+
+    def test_parts_go_to_any_gateway(self):
+        s3.create_bucket(Bucket="parts")
+        first = os.urandom(5 * MIB)
+        s3.put_object(Bucket="parts", Key="source", Body=b"0123456789")
+        at = {"Bucket": "parts", "Key": "k"}
+        at["UploadId"] = s3.create_multipart_upload(**at, ChecksumAlgorithm="SHA1")["UploadId"]
+        tls.upload_part(**at, PartNumber=1, Body=io.BytesIO(first), ChecksumAlgorithm="SHA1")
+        copied = s3.upload_part_copy(**at, PartNumber=3, CopySource="parts/source",
+                                     CopySourceRange="bytes=2-4")["CopyPartResult"]
+        self.assertEqual(base(hashlib.sha1(b"234").digest()), copied["ChecksumSHA1"])
+        self.assertEqual(["source"], keys("parts"))
+        self.assertEqual("k", s3.list_multipart_uploads(Bucket="parts")["Uploads"][0]["Key"])
+        self.refused("NoSuchUpload", operator.abort_multipart_upload, **at | {"Bucket": "own"})
+        parts = [{name: part[name] for name in ("PartNumber", "ETag", "ChecksumSHA1")}
+                 for part in s3.list_parts(**at)["Parts"]]
+        sums = hashlib.sha1(first).digest() + hashlib.sha1(b"234").digest()
+        for _ in "first", "repeated":
+            done = s3.complete_multipart_upload(**at, MultipartUpload={"Parts": parts})
+            self.assertEqual(base(hashlib.sha1(sums).digest()) + "-2", done["ChecksumSHA1"])
+        self.assertTrue(read("parts", "k") == first + b"234")
+
+    def test_an_operator_cannot_destroy_versions(self):
+        operator.create_bucket(Bucket="own")
+        enabled = {"Bucket": "own", "VersioningConfiguration": {"Status": "Enabled"}}
+        self.refused("AccessDenied", operator.put_bucket_versioning, **enabled)
+        s3.put_bucket_versioning(**enabled)
+        at = {"Bucket": "own", "Key": "k"}
+        old, new = (operator.put_object(**at, Body=body)["VersionId"] for body in (b"1", b"2"))
+        marker = operator.delete_object(**at)["VersionId"]
+        self.refused("NoSuchKey", s3.get_object, **at)
+        self.refused("AccessDenied", operator.delete_object, **at, VersionId=old)
+        self.refused("NoSuchVersion", s3.get_object, Bucket="own", Key="other", VersionId=old)
+        pages = s3.get_paginator("list_object_versions").paginate(Bucket="own", MaxKeys=1)
+        listed = pages.search("[Versions, DeleteMarkers][][].VersionId")
+        self.assertEqual([marker, new, old], list(listed))
+        self.assertEqual(b"1", read("own", "k", VersionId=old))
+        s3.delete_object(**at, VersionId=marker)
+        self.assertEqual(b"2", read("own", "k"))
+
+    def test_a_key_stays_inside_its_limits(self):
+        s3.create_bucket(Bucket="shared")
+        theirs = {"Bucket": "shared", "Key": "host2/k"}
+        s3.put_object(**theirs, Body=b"theirs")
+        operator.put_object(Bucket="shared", Key="host1/../host2/k", Body=b"mine")
+        for call in operator.get_object, operator.put_object, operator.delete_object:
+            self.refused("AccessDenied", call, **theirs)
+        self.refused("AccessDenied", operator.copy_object,
+                     Bucket="shared", Key="host1/k", CopySource=theirs)
+        self.refused("AccessDenied", operator.list_objects_v2, Bucket="shared", Prefix="host")
+        self.refused("AccessDenied", operator.create_bucket, Bucket="own-too")
+        many = operator.delete_objects(Bucket="shared", Delete={"Objects": [{"Key": "host2/k"}]})
+        self.assertEqual("AccessDenied", many["Errors"][0]["Code"])
+        self.assertLessEqual({each["Name"] for each in operator.list_buckets()["Buckets"]},
+                             {"shared", "own"})
+        viewer = client(key="VIEWER")
+        self.refused("AccessDenied", viewer.delete_object, **theirs)
+        self.assertEqual(b"theirs", viewer.get_object(**theirs)["Body"].read())
+        self.refused("InvalidAccessKeyId", client(key="REVOKED").list_buckets)
+        expired = client(key="EXPIRED")
+        with self.assertRaisesRegex(ClientError, "InvalidAccessKeyId"):
+            while expired.list_buckets():
+                time.sleep(0.1)
+
+
+unittest.main()
