@@ -10,36 +10,24 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.compatibility.Machines.Machine;
-import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Timeouts;
-import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 
 /// A cluster of real processes, each on one of [Machines]: 3 masters, 4 datanodes and 2 gateways.
 final class ClusterOnMachines implements AutoCloseable {
-  /// Nothing here runs long enough for the second compiler to pay.
-  private static final String OPTIONS = "-ea -XX:TieredStopAtLevel=1";
-
   private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
-  private static final int LOG_LINES = 40;
 
   private final Machines machines;
   private final Map<String, Machine> hosts = new TreeMap<>();
-  private final Map<String, Tool.Background> processes = new ConcurrentHashMap<>();
   private final Path logs;
-  private LocalCluster layout;
-  private AdminClient admin;
+  private ProcessCluster processes;
 
   /// Starts nothing yet, so that [#close] tidies up after a start that fails.
   ///
@@ -53,8 +41,8 @@ final class ClusterOnMachines implements AutoCloseable {
     var shape =
         new LocalCluster.Shape(
             3, 4, 2, node -> hosts.computeIfAbsent(node, machines::add).address());
-    layout = LocalCluster.create(new ClusterFolder(dir), shape);
-    admin = AdminClient.open(layout.folder().credentials());
+    var layout = LocalCluster.create(new ClusterFolder(dir), shape);
+    processes = new ProcessCluster(layout, node -> machine(node).enter(), logs);
     nodes().forEach(this::start);
     awaitWhole();
   }
@@ -73,56 +61,36 @@ final class ClusterOnMachines implements AutoCloseable {
   }
 
   AdminClient admin() {
-    return admin;
+    return processes.admin();
   }
 
   List<SocketAddress> gateways() {
-    return layout.nbdSockets().values().stream()
+    return processes.layout().nbdSockets().values().stream()
         .<SocketAddress>map(UnixDomainSocketAddress::of)
         .toList();
   }
 
   ClusterStatus status() throws IOException {
-    return admin.call(new AdminRequest.Status(false), Duration.ofSeconds(2), Duration.ofSeconds(4));
+    return admin()
+        .call(new AdminRequest.Status(false), Duration.ofSeconds(2), Duration.ofSeconds(4));
   }
 
   void start(String node) {
-    var command = new ArrayList<>(machine(node).enter());
-    command.add(Launcher.path());
-    command.addAll(layout.arguments(layout.node(node)));
-    var tool =
-        Tool.of(command)
-            .with("JAVA_HOME", System.getProperty("java.home"))
-            .with(Launcher.OPTIONS_VARIABLE, OPTIONS);
-    processes.put(node, tool.start());
+    processes.start(node);
   }
 
   /// `kill -9` of all at one instant.
-  void kill(List<String> nodes) throws IOException {
-    signal("KILL", nodes);
-    for (var node : nodes) {
-      try (var process = processes.remove(node)) {
-        process.awaitEnd();
-        Files.writeString(
-            logs.resolve(node + ".log"),
-            process.output() + "-- killed\n",
-            StandardOpenOption.CREATE,
-            StandardOpenOption.APPEND);
-      }
-    }
+  void kill(List<String> nodes) {
+    processes.kill(nodes);
   }
 
   void signal(String signal, List<String> nodes) {
-    var pids = nodes.stream().map(node -> processes.get(node).pid());
-    Tool.of(List.of("kill", "-" + signal)).run(pids.toArray()).expectSuccess();
+    processes.signal(nodes, signal);
   }
 
   /// No fault here is a reason for a process to end by itself.
   void assertAllRun() {
-    processes.forEach((node, process) ->
-        assertThat(ProcessHandle.of(process.pid()))
-            .as(() -> node + " has ended:\n" + tail(process))
-            .isPresent());
+    processes.assertAllRun();
   }
 
   /// Waits until every node is up and every extent has all its replicas.
@@ -158,24 +126,11 @@ final class ClusterOnMachines implements AutoCloseable {
   }
 
   @Override
-  public void close() throws IOException {
-    try (machines;
-        var _ = admin) {
-      var running = new ArrayList<>(processes.keySet());
-      for (var node : running) {
-        try (var process = processes.remove(node)) {
-          Files.writeString(
-              logs.resolve(node + ".log"),
-              process.output(),
-              StandardOpenOption.CREATE,
-              StandardOpenOption.APPEND);
-        }
+  public void close() {
+    try (machines) {
+      if (processes != null) {
+        processes.close();
       }
     }
-  }
-
-  private static String tail(Tool.Background process) {
-    var lines = process.output().lines().toList();
-    return String.join("\n", lines.subList(Math.max(0, lines.size() - LOG_LINES), lines.size()));
   }
 }

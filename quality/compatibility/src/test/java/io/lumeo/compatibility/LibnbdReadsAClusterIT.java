@@ -1,18 +1,22 @@
 package io.lumeo.compatibility;
 
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// The suite of libnbd on a volume in three replicas.
+/// The suite of libnbd on a volume in three replicas; at night while nodes die.
 @Tag("gateway")
 @Tag("node")
 class LibnbdReadsAClusterIT extends LibnbdReadsOurExportIT {
+  @RegisterExtension static final Outages OUTAGES = new Outages(1, 512 << 10);
+
   @Override
   ServedVolumes serveIn(Path folder) throws IOException {
-    return ServedCluster.in(folder, 1);
+    return Repetitions.of(0, 1) > 0 ? OUTAGES.serve() : ServedCluster.in(folder, 1);
   }
 
   @Nightly

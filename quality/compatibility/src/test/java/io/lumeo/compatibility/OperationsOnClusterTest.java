@@ -1,17 +1,18 @@
 package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.nbd.NbdClient;
-import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.Health;
 import io.lumeo.storage.Progress;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.tuning.Place;
@@ -30,7 +31,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /// The operations suite on a real cluster in this process. Its volumes are written over NBD, and
 /// what the suite calls a file is a block of the volume here.
@@ -48,28 +48,21 @@ class OperationsOnClusterTest extends OperationsSuite {
     var system =
         new ClusterDriver().open("fs", options, folder.resolve("state"), InstantSource.system());
     var pool = system.inventory().pools().getFirst().uuid();
-    for (var name : List.of("busy", "quiet", "foreign")) {
-      // Tests run without the optimising compiler, where TLS is slow, and `quiet` gets 24 MiB.
-      var replicas = new TreeMap<>(Map.of("replicas", name.equals("quiet") ? "1" : "3"));
-      var create =
-          new Change.CreateVolume(
-              pool, name, 64 * MIB, new TreeSet<>(), null, null, null, replicas);
-      system.apply(system.plan(create), Progress.none());
-    }
+    create(system, pool, "busy", 64 * MIB, Map.of());
+    // Tests run without the optimising compiler, where TLS is slow, and `quiet` gets 24 MiB.
+    create(system, pool, "quiet", 64 * MIB, Map.of("replicas", "1"));
+    // No policy lets a pool grow that is less than 1 % full.
+    create(system, pool, "foreign", 512 * MIB, Map.of("thick", "true"));
     return new Served(cluster, system);
   }
 
-  /// The one test of the suite that cannot hold: a cluster grows by a disk, not by a number.
-  @Test
-  @Override
-  void thePoolGrowsAsItsPolicyDecides() throws StorageFailure {
-    var pool = place().system().inventory().pools().getFirst();
-    var growth = new Change.ExtendPoolData(pool.uuid(), 2 * pool.data().sizeBytes());
-
-    assertThat(pool.can(Capability.EXTEND_DATA)).isFalse();
-    assertThatThrownBy(() -> place().system().plan(growth))
-        .isInstanceOf(StorageFailure.Unsupported.class)
-        .hasMessageContaining("add a disk or a datanode");
+  private static void create(
+      StorageSystem system, String pool, String name, long bytes, Map<String, String> options)
+      throws StorageFailure {
+    var create =
+        new Change.CreateVolume(
+            pool, name, bytes, new TreeSet<>(), null, null, null, new TreeMap<>(options));
+    system.apply(system.plan(create), Progress.none());
   }
 
   private static final class Served implements Place {
@@ -156,6 +149,18 @@ class OperationsOnClusterTest extends OperationsSuite {
         }
       }
       rest();
+    }
+
+    /// As the manual says: a higher capacity, and a restart of that datanode.
+    @Override
+    public void addDiskSpace(long bytes) throws IOException {
+      var node = cluster.layout().node("datanode-1");
+      var role = (NodeConfiguration.DatanodeRole) node.role();
+      var disk = role.disks().getFirst();
+      var larger = Records.with(disk, "capacityBytes", disk.capacityBytes() + bytes);
+      cluster.stop(node.id());
+      cluster.start(Records.with(node, "role", Records.with(role, "disks", List.of(larger))));
+      await().until(() -> ClusterAdministration.of(system).status().health() == Health.State.OK);
     }
 
     /// The gateway gives a lease back a moment after its client has gone.

@@ -2,6 +2,7 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.GrowthDecision.Grow;
@@ -82,6 +83,12 @@ abstract class OperationsSuite {
     /// Writes so much to `quiet` and deletes it again, and leaves the volume so that it can be
     /// trimmed.
     void writeAndDelete(long bytes) throws Exception;
+
+    /// Gives the disks so much more room. Asked only of a pool that is as large as its disks, and
+    /// so has no [Capability#EXTEND_DATA].
+    default void addDiskSpace(long bytes) throws Exception {
+      throw new AssertionError("the pool can neither be extended nor given larger disks");
+    }
 
     /// Lets go of `quiet`.
     void rest() throws Exception;
@@ -296,7 +303,7 @@ abstract class OperationsSuite {
   }
 
   @Test
-  void thePoolGrowsAsItsPolicyDecides() throws StorageFailure {
+  void thePoolGrowsAsItsPolicyDecides() throws Exception {
     var pool = pool();
     var rule =
         new GrowthRule(
@@ -325,7 +332,15 @@ abstract class OperationsSuite {
     var decision = GrowthPolicy.decide(facts, rule, Instant.now());
     assertThat(decision).isInstanceOf(Grow.class);
     long to = ((Grow) decision).toBytes();
-    assertThat(apply(new Change.ExtendPoolData(pool.uuid(), to)).result()).isEqualTo(Result.DONE);
+    if (pool.can(Capability.EXTEND_DATA)) {
+      assertThat(apply(new Change.ExtendPoolData(pool.uuid(), to)).result()).isEqualTo(Result.DONE);
+    } else {
+      assertThatThrownBy(() -> plan(new Change.ExtendPoolData(pool.uuid(), to)))
+          .isInstanceOf(Unsupported.class);
+      place.addDiskSpace(to - pool.data().sizeBytes());
+      await().until(() -> sample(pool.uuid()) == to);
+      seen = null;
+    }
     assertThat(pool().data().sizeBytes()).isEqualTo(to).isGreaterThan(pool.data().sizeBytes());
     assertThat(sample(pool.uuid())).isEqualTo(to);
   }

@@ -3,104 +3,152 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cluster.node.Interceptor;
-import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.Service;
-import io.lumeo.testing.Repetitions;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.testing.Timeouts;
-import java.io.Closeable;
+import io.lumeo.testing.Tool;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
 
-/// Stops a datanode and the leading master in the middle of a client's work, and starts them again
-/// when the work has gone on without them.
+/// A cluster of real processes for the tests of one class. In the middle of a client's work a
+/// datanode and the leading master get `kill -9`; they are started again when the work has gone on
+/// without them.
 ///
-/// The datanode is one that has just been sent a write, which it never answers. So however the
-/// machine is loaded, the work cannot be over before the outage begins.
-final class Outages implements Interceptor, Closeable {
-  /// Counted over all replicas, before an outage and during it.
-  private static final int WRITES = 60;
+/// Work is measured in bytes over NBD, and a [Relay] holds the client while they are killed. So
+/// however the machine is loaded, the work cannot be over before the outage begins.
+final class Outages implements AfterAllCallback {
+  private static final int MASTERS = 3;
+  private static final long NEVER = Long.MAX_VALUE;
 
-  private final AtomicLong writes = new AtomicLong();
-  private final AtomicLong fatalWrite = new AtomicLong(WRITES);
-  private final Queue<String> victims = new ConcurrentLinkedQueue<>();
-  private final CompletableFuture<Integer> count = new CompletableFuture<>();
-  private volatile boolean workHasEnded;
+  private final int mostInATest;
+  private final long spacingBytes;
+  private Path folder;
+  private ProcessCluster processes;
+  private final AtomicInteger caused = new AtomicInteger();
 
-  private Outages() {}
+  /// @param spacingBytes the work before an outage, and during it
+  Outages(int mostInATest, long spacingBytes) {
+    this.mostInATest = mostInATest;
+    this.spacingBytes = spacingBytes;
+  }
 
-  /// A cluster of three masters and three datanodes that has one outage, and more at night.
-  static ServedCluster inCluster(Path folder) throws IOException {
-    var outages = new Outages();
-    var cluster = ServedCluster.in(folder, 3, 3, outages);
-    cluster.own(outages);
-    outages.count.completeAsync(() -> outages.cause(cluster), Thread.ofPlatform().daemon()::start);
-    return cluster;
+  /// The cluster for one test; the first starts it. Closing waits until it is whole again, and
+  /// deletes all volumes.
+  ServedVolumes serve() throws IOException {
+    if (folder == null) {
+      folder = Files.createTempDirectory("lumeo-outages-");
+      var layout = ClusterVolumes.layOut(folder, MASTERS, ClusterVolumes.REPLICAS);
+      processes = ProcessCluster.start(layout, _ -> List.of());
+    }
+    return new Served();
   }
 
   @Override
-  public Service around(String node, EventLoop loop, Service service) {
-    return (from, request) -> {
-      if (request instanceof DatanodeRequest.Write
-          && writes.incrementAndGet() == fatalWrite.get()) {
-        victims.add(node);
-        return new CompletableFuture<Done>();
-      }
-      return service.handle(from, request);
-    };
-  }
-
-  /// Waits until the cluster is whole again.
-  @Override
-  public void close() {
-    workHasEnded = true;
-    assertThat(count.join()).as("outages").isPositive();
-  }
-
-  private int cause(ServedCluster cluster) {
-    int caused = 0;
-    while (true) {
-      awaitWork(() -> !victims.isEmpty());
-      var datanode = victims.poll();
-      if (datanode == null) {
-        return caused;
-      }
-      try {
-        restart(cluster, List.of(cluster.leader(), datanode));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-      if (++caused < Repetitions.of(1, 5)) {
-        fatalWrite.set(writes.get() + WRITES);
-      }
+  public void afterAll(ExtensionContext context) {
+    if (folder == null) {
+      return;
+    }
+    try (var _ = processes) {
+      assertThat(caused).as("outages").hasPositiveValue();
+    } finally {
+      Tool.named("rm").run("-rf", folder).expectSuccess();
     }
   }
 
-  private void restart(ServedCluster cluster, List<String> nodes) throws IOException {
-    for (var node : nodes) {
-      cluster.nodes().stop(node);
-    }
-    long before = writes.get();
-    awaitWork(() -> writes.get() >= before + WRITES);
-    for (var node : nodes) {
-      cluster.nodes().start(node);
-    }
-    cluster.awaitWhole();
-  }
+  private final class Served extends ClusterVolumes {
+    private final AtomicLong work = new AtomicLong();
+    private final AtomicLong nextOutage = new AtomicLong(spacingBytes);
+    private final int causedBefore = caused.get();
+    private final Relay relay;
+    private volatile CompletableFuture<?> outage = CompletableFuture.completedFuture(null);
+    private volatile boolean isAwaited;
 
-  private void awaitWork(BooleanSupplier enough) {
-    await()
-        .atMost(Timeouts.LONG_JOB)
-        .dontCatchUncaughtExceptions()
-        .until(() -> workHasEnded || enough.getAsBoolean());
+    Served() throws IOException {
+      relay = new Relay(folder.resolve("nbd.sock"), processes.nbdSocket("gateway-1"), this::at);
+    }
+
+    @Override
+    AdminClient admin() {
+      return processes.admin();
+    }
+
+    @Override
+    public Path socket() {
+      return relay.socket();
+    }
+
+    /// Three replicas need three datanodes.
+    @Override
+    public void createVolume(String name, long sizeBytes) throws IOException {
+      awaitEndOfOutage();
+      super.createVolume(name, sizeBytes);
+    }
+
+    /// It is counted over all replicas.
+    @Override
+    public long exclusiveBytes(String volume) throws IOException {
+      awaitEndOfOutage();
+      return super.exclusiveBytes(volume);
+    }
+
+    @Override
+    public void close() throws IOException {
+      relay.close();
+      awaitEndOfOutage();
+      processes.assertAllRun();
+      for (var volume : call(new AdminRequest.ListVolumes(null, 100, false)).volumes()) {
+        submit(new VolumeChange.Delete(volume.uuid()));
+      }
+    }
+
+    private void at(int bytes, Runnable pass) {
+      long due = nextOutage.get();
+      if (work.addAndGet(bytes) < due || due == NEVER || !nextOutage.compareAndSet(due, NEVER)) {
+        pass.run();
+        return;
+      }
+      var killed = new CompletableFuture<List<String>>();
+      outage = killed.thenAcceptAsync(this::restart, Thread.ofPlatform().daemon()::start);
+      killed.completeAsync(() -> kill(pass), Runnable::run).join();
+    }
+
+    /// The datanode is frozen first, so that it dies owing the answer to what it is sent now.
+    private List<String> kill(Runnable pass) {
+      var datanode = "datanode-" + (1 + caused.get() % REPLICAS);
+      var victims = List.of(datanode, leader());
+      processes.signal(datanode, "STOP");
+      pass.run();
+      processes.kill(victims);
+      return victims;
+    }
+
+    private void restart(List<String> victims) {
+      long enough = work.get() + spacingBytes;
+      await().atMost(Timeouts.LONG_JOB).until(() -> isAwaited || work.get() >= enough);
+      victims.forEach(processes::start);
+      for (var victim : victims) {
+        var process = processes.process(victim);
+        process.await(() -> process.output().contains("has started"));
+      }
+      await().untilAsserted(processes::awaitReady);
+      awaitHealed();
+      if (caused.incrementAndGet() - causedBefore < mostInATest) {
+        nextOutage.set(work.get() + spacingBytes);
+      }
+    }
+
+    private void awaitEndOfOutage() {
+      isAwaited = true;
+      outage.join();
+      isAwaited = false;
+    }
   }
 }

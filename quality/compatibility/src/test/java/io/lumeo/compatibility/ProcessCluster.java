@@ -13,7 +13,10 @@ import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,13 +32,21 @@ import java.util.function.Function;
 /// restarts them. They are called `master-1`, `datanode-1`, `gateway-1` and so on. Closing kills
 /// them all. Thread-safe.
 final class ProcessCluster implements AutoCloseable {
+  private static final int LOG_LINES = 40;
+
   private final LocalCluster layout;
   private final Function<String, List<String>> prefix;
   private final Map<String, Tool.Background> running = new ConcurrentHashMap<>();
+  private final Path logs;
   private final AdminClient admin;
 
-  private ProcessCluster(LocalCluster layout, Function<String, List<String>> prefix)
+  /// Starts nothing yet.
+  ///
+  /// @param prefix the words before a node's command, by its name: `ip netns exec …`
+  /// @param logs the folder that gets what a process has said, when it has ended
+  ProcessCluster(LocalCluster layout, Function<String, List<String>> prefix, Path logs)
       throws IOException {
+    this.logs = logs;
     this.layout = layout;
     this.prefix = prefix;
     admin = AdminClient.open(layout.folder().credentials());
@@ -49,11 +60,11 @@ final class ProcessCluster implements AutoCloseable {
   }
 
   /// Starts one that was made, and perhaps edited, before.
-  ///
-  /// @param prefix the words before a node's command, by its name: `ip netns exec …`
   static ProcessCluster start(LocalCluster layout, Function<String, List<String>> prefix)
       throws IOException {
-    var cluster = new ProcessCluster(layout, prefix);
+    var cluster =
+        new ProcessCluster(
+            layout, prefix, Files.createDirectories(layout.folder().path().resolve("output")));
     try {
       layout.nodes().forEach(node -> cluster.start(node.id()));
       cluster.awaitReady();
@@ -66,6 +77,10 @@ final class ProcessCluster implements AutoCloseable {
 
   LocalCluster layout() {
     return layout;
+  }
+
+  AdminClient admin() {
+    return admin;
   }
 
   /// Starts a node that does not run, and does not wait for it.
@@ -92,8 +107,22 @@ final class ProcessCluster implements AutoCloseable {
 
   /// `kill -9`; returns when the process is gone.
   void kill(String node) {
-    process(node).close();
-    running.remove(node);
+    try (var process = Objects.requireNonNull(running.remove(node), node + " does not run")) {
+      process.kill();
+      Files.writeString(
+          logs.resolve(node + ".log"),
+          process.output() + "-- ended\n",
+          StandardOpenOption.CREATE,
+          StandardOpenOption.APPEND);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /// `kill -9` of all at one instant.
+  void kill(List<String> nodes) {
+    signal(nodes, "KILL");
+    nodes.forEach(this::kill);
   }
 
   /// SIGTERM; returns its exit code.
@@ -106,7 +135,18 @@ final class ProcessCluster implements AutoCloseable {
 
   /// Sends a signal such as `STOP` or `CONT`.
   void signal(String node, String name) {
-    Tool.named("sh").run("-c", "kill -%s %d".formatted(name, process(node).pid())).expectSuccess();
+    signal(List.of(node), name);
+  }
+
+  void signal(List<String> nodes, String name) {
+    var pids = nodes.stream().map(node -> process(node).pid());
+    Tool.of(List.of("kill", "-" + name)).run(pids.toArray()).expectSuccess();
+  }
+
+  /// Fails with the end of its log if a process has ended by itself.
+  void assertAllRun() {
+    running.forEach((node, process) ->
+        assertThat(isAlive(process)).as(() -> node + " has ended:\n" + tail(process)).isTrue());
   }
 
   Tool.Background process(String node) {
@@ -155,6 +195,11 @@ final class ProcessCluster implements AutoCloseable {
   public void close() {
     List.copyOf(running.keySet()).forEach(this::kill);
     admin.close();
+  }
+
+  private static String tail(Tool.Background process) {
+    var lines = process.output().lines().toList();
+    return String.join("\n", lines.subList(Math.max(0, lines.size() - LOG_LINES), lines.size()));
   }
 
   private static boolean isAlive(Tool.Background process) {

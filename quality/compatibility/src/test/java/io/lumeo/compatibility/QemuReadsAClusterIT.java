@@ -4,14 +4,17 @@ import io.lumeo.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// QEMU's suite on a volume in three replicas.
+/// QEMU's suite on a volume in three replicas, while nodes die.
 @Nightly
 @Tag("gateway")
 @Tag("node")
 class QemuReadsAClusterIT extends QemuReadsOurExportIT {
+  @RegisterExtension static final Outages OUTAGES = new Outages(1, 1 << 20);
+
   @Override
   ServedVolumes serveIn(Path folder) throws IOException {
-    return ServedCluster.in(folder, 1);
+    return OUTAGES.serve();
   }
 }
