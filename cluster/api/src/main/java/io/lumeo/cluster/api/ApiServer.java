@@ -11,6 +11,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 
@@ -54,6 +55,7 @@ public final class ApiServer implements HttpConnection.Server {
                 Reply.JSON,
                 _ -> Reply.text(Reply.JSON, OpenApi.describe(node.role(), all)))
             .forAnybody());
+    requireDistinct(all);
     // A word in a path goes before a parameter.
     all.sort(Comparator.comparingInt(route -> route.parameters().size()));
     this.routes = List.copyOf(all);
@@ -91,6 +93,17 @@ public final class ApiServer implements HttpConnection.Server {
     send(connection, reply.withHeader("X-Request-Id", id));
     try (var _ = new Deadline(connection, patience)) {
       body.discard();
+    }
+  }
+
+  /// Of two equal routes the second would never be asked.
+  private static void requireDistinct(List<Route> routes) {
+    var seen = new HashSet<String>();
+    for (var route : routes) {
+      if (!seen.add(route.method() + " " + route.path())) {
+        throw new IllegalArgumentException(
+            "two routes are %s %s".formatted(route.method(), route.path()));
+      }
     }
   }
 

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The routes of a master about the whole cluster: its health, repair, rebalance and garbage.
+/// The routes of a master about the whole cluster: its health, repair and rebalance.
 public record ClusterRoutes(ClusterCalls calls) {
   /// How a cluster is.
   enum Condition {
@@ -90,13 +90,7 @@ public record ClusterRoutes(ClusterCalls calls) {
             "/api/v1/rebalance/stop",
             "Stops the rebalance; what has been moved stays moved.",
             Recovery.class,
-            _ -> recovery(after(new AdminRequest.Rebalance(false)))),
-        Route.admin(
-            "POST",
-            "/api/v1/gc/run",
-            "Collects garbage and counts space now. Datanodes delete with their next heartbeats.",
-            ClusterStatus.Space.class,
-            _ -> after(new AdminRequest.Scan()).space()));
+            _ -> recovery(after(new AdminRequest.Rebalance(false)))));
   }
 
   private ClusterStatus after(AdminRequest<?> request) throws IOException {

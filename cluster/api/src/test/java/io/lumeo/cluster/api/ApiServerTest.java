@@ -3,6 +3,7 @@ package io.lumeo.cluster.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.lumeo.cluster.network.HttpConnection;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -145,6 +146,13 @@ class ApiServerTest {
       assertThatIOException().isThrownBy(() -> impatient.serve(connection));
       assertThat(socket.isClosed()).isTrue();
     }
+  }
+
+  @Test
+  void aRouteCannotHideAnother() {
+    var twice = List.of(ROUTES.getFirst(), ROUTES.getFirst());
+
+    assertThatIllegalArgumentException().isThrownBy(() -> new ApiServer(NODE, twice, List.of()));
   }
 
   @Test
