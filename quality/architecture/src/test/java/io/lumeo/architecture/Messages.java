@@ -37,6 +37,8 @@ final class Messages {
   private static final Pattern SILENT =
       Pattern.compile(
           ".*/(Metric\\w*|OpenApi|PrometheusRules|AutoscalerImport|helper/\\w+|RollingUpgrade"
+              + "|metadata/(File(Changes|Image|Invariants|Paths)|SegmentChanges)"
+              + "|master/File(Collector|Service)"
               + "|metadata/(Invariants|StateImage|\\w*Codec|Decoder|Encoder|Frames))\\b.*");
 
   /// Calls whose texts are for logs, programmers and reference documents.
