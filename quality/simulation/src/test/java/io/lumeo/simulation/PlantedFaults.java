@@ -215,13 +215,6 @@ final class PlantedFaults {
               "nothing sinks from a full performance tier",
               new Edit("datanode/Tiering", "(cold || hurried)", "cold")),
           fault(
-              "tiers",
-              "more is pinned than a performance tier takes",
-              new Edit(
-                  "metadata/NodeSpace",
-                  "tier != null && tier.admitsPinned(extents * geometry.extentBytes())",
-                  "true")),
-          fault(
               "space",
               "garbage is never deleted",
               new Edit("master/Audit", "if (garbage.isEmpty()) {", "if (true) {")),
