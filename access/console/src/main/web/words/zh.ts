@@ -382,7 +382,7 @@ export const zh: Words = {
     failedSpace: (size: string): string => `有 ${size} 目前无法使用。`,
     healing: '修复',
     counts: { extents: '区段', degraded: '副本不足', unavailable: '不可用', damaged: '已损坏' },
-    purposes: { repair: '修复', 'catch-up': '追赶', decommission: '退役', rebalance: '再平衡' },
+    purposes: { repair: '修复', 'catch-up': '追赶', decommission: '退役', rebalance: '再平衡', coding: '纠删编码', rebuild: '重建' },
     copying: (extent: string, node: string, left: string): string => `区段 ${extent} 复制到 ${node}，还剩 ${left}`,
     waiting: (extents: string): string => `等待中的区段：${extents}`,
     rebalance: '再平衡',

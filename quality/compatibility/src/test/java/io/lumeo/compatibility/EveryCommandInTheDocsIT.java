@@ -34,6 +34,9 @@ class EveryCommandInTheDocsIT {
   /// A further cluster and twenty commands: [ClusterFilesIT] runs it at night.
   static final String FILES = "cluster-files.md";
 
+  /// One more cluster: [ClusterErasureIT] runs it at night.
+  static final String ERASURE = "cluster-erasure.md";
+
   @TempDir Path scratch = Path.of("");
 
   /// Side by side: in a row they would outlast all else in the check of a change.
@@ -63,6 +66,7 @@ class EveryCommandInTheDocsIT {
           .filter(document -> !ABOUT_HOSTS.contains(String.valueOf(document.file().getFileName())))
           .filter(document -> !document.file().endsWith(UPGRADE))
           .filter(document -> !document.file().endsWith("manual/" + FILES))
+          .filter(document -> !document.file().endsWith("manual/" + ERASURE))
           .toList();
     }
   }

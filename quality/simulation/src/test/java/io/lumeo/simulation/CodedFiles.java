@@ -97,9 +97,7 @@ final class CodedFiles {
 
   void seal() throws ClusterException {
     cluster.await(onLoop(client::release));
-    for (var unsealed : cluster.state().files().unsealed()) {
-      change(new FileChange.SealSegment(unsealed.segment().id()));
-    }
+    cluster.call(new FileRequest.SealForCoding());
   }
 
   void change(FileChange change) throws ClusterException {

@@ -28,6 +28,12 @@ public record ErasureRoutes(ClusterCalls calls) {
             _ -> calls.leader(new FileRequest.GetCoding())),
         Route.admin(
             "POST",
+            "/api/v1/erasure-coding/seal",
+            "Seals the segments that wait to become full before they are coded.",
+            CodingStatus.class,
+            _ -> seal()),
+        Route.admin(
+            "POST",
             "/api/v1/chunks/{id}/ec-repair",
             "Proves a fragment now, and computes its damaged blocks from the other fragments.",
             FileRequest.Mended.class,
@@ -39,6 +45,11 @@ public record ErasureRoutes(ClusterCalls calls) {
                 Recoverable.class,
                 request -> recoverable(request.number("after", 0, Long.MAX_VALUE, 0)))
             .withQuery("after", "The 'next' of the page before."));
+  }
+
+  private CodingStatus seal() throws IOException {
+    calls.leader(new FileRequest.SealForCoding());
+    return calls.leader(new FileRequest.GetCoding());
   }
 
   private FileRequest.Mended mend(long pid) throws IOException {

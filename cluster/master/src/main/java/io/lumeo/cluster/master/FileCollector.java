@@ -62,6 +62,14 @@ final class FileCollector {
     return expire("").thenCompose(_ -> abortIdleUploads()).thenCompose(_ -> sweep());
   }
 
+  CompletableFuture<Done> sealForCoding() {
+    return proposeAll(
+        files().unsealed().stream()
+            .filter(it -> !it.busy() && it.segment().redundancy().coding() != null)
+            .map(it -> new FileChange.SealSegment(it.segment().id()))
+            .toList());
+  }
+
   private void tick() {
     if (periodic.isDone()) {
       periodic = scans++ % SCANS_PER_EXPIRY == 0 ? now() : sweep();

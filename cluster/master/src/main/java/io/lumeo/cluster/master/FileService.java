@@ -62,6 +62,7 @@ final class FileService {
           read(files -> new FileHealthReport(files, mending).impaired(after));
       case FileRequest.GetCoding _ ->
           read(_ -> term.state().stripes().status(StatusReport.tally(coder.waits())));
+      case FileRequest.SealForCoding _ -> collector.sealForCoding();
       case FileRequest.MendFragment(var pid) -> mending.mendFragment(pid);
       case FileRequest.TakeSegment take -> offers.toWrite(take).thenApply(FileRequest.Taken::new);
       case FileRequest.BeginAppending(var id) -> read(files -> beginAppending(files, id));

@@ -75,6 +75,9 @@ public sealed interface FileRequest<R extends Record> extends Request<R> {
 
   record GetCoding() implements FileRequest<CodingStatus> {}
 
+  /// Seals the segments that are to be coded and that nobody writes, though they are not full.
+  record SealForCoding() implements FileRequest<Done> {}
+
   /// Proves every block of a fragment now, and computes those again that are damaged. Fails with
   /// `BUSY` if it has no replica that answers: repair rebuilds it then.
   record MendFragment(long pid) implements FileRequest<Mended> {}

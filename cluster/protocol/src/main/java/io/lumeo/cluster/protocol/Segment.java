@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /// A hidden volume of one extent, to which the bytes of files are appended.
 ///
 /// @param endBytes where the last span ends that was ever committed
-/// @param slot its extent, unless it has a stripe
+/// @param slot its extent; of no use once it has a stripe
 /// @param stripe the fragments that have replaced its extent, or null
 public record Segment(
     long id, int endBytes, Redundancy redundancy, Slot slot, @Nullable Stripe stripe) {

@@ -1,0 +1,108 @@
+package io.lumeo.cluster.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.FileHealth;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.Stripe;
+import io.lumeo.testing.Nightly;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A file that is coded 4+2 on real datanodes that are then destroyed.
+@Nightly
+class CodedFilesTest {
+  private static final int SIZE_BYTES = (4 << 20) - 5;
+  private static final Duration PATIENCE = Duration.ofMinutes(10);
+
+  @Test
+  void aFileOutlivesFourOfItsSixDatanodesTwoAtATime(@TempDir Path folder) throws IOException {
+    var bytes = new byte[SIZE_BYTES];
+    new Random(1).nextBytes(bytes);
+    try (var cluster = InProcessCluster.start(folder, 1, 8, 0);
+        var admin = AdminClient.open(cluster.credentials());
+        var files = ClusterFiles.open(admin)) {
+      var coded = new Redundancy(3, new Redundancy.Coding(4, 2, Duration.ZERO, 0));
+      files.setRule(new FolderRule("archive/", Duration.ZERO, Duration.ZERO, coded));
+      FileVersion file;
+      try (var writer = ClusterFiles.open(admin)) {
+        file = writer.put("archive/a", new ByteArrayInputStream(bytes));
+      }
+      var health = new FileRequest.GetHealth(file.id());
+      await()
+          .atMost(PATIENCE)
+          .pollInterval(Duration.ofSeconds(1))
+          .until(() -> {
+            ask(admin, new FileRequest.SealForCoding());
+            return ask(admin, health).codedBytes() == SIZE_BYTES
+                && ask(admin, new AdminRequest.Status(false)).space().usedBytes()
+                    < SIZE_BYTES * 1.6;
+          });
+
+      destroy(cluster, stripe(admin, file), List.of(0, 5));
+      assertThat(Arrays.mismatch(files.read(file, 0, SIZE_BYTES).readAllBytes(), bytes))
+          .isEqualTo(-1);
+      await()
+          .atMost(PATIENCE)
+          .pollInterval(Duration.ofSeconds(1))
+          .until(() ->
+              ask(admin, new AdminRequest.Status(false)).datanodes().stream()
+                          .filter(node -> !node.up() && node.extents() == 0)
+                          .count()
+                      == 2
+                  && ask(admin, health).state() == FileHealth.State.HEALTHY);
+      assertThat(files.verify(file, _ -> {})).isEmpty();
+
+      destroy(cluster, stripe(admin, file), List.of(1, 2));
+      assertThat(Arrays.mismatch(files.read(file, 0, SIZE_BYTES).readAllBytes(), bytes))
+          .isEqualTo(-1);
+    }
+  }
+
+  /// The one master steps down when its process stalls.
+  private static <R extends Record> R ask(AdminClient admin, Request<R> request) {
+    return await()
+        .atMost(PATIENCE)
+        .ignoreExceptionsMatching(
+            thrown -> thrown instanceof ClusterException e && e.code() == Code.NOT_LEADER)
+        .until(() -> admin.call(admin.masters().getFirst(), request, PATIENCE), _ -> true);
+  }
+
+  private static Stripe stripe(AdminClient admin, FileVersion file) {
+    var segments = ask(admin, new FileRequest.Locate(file.id(), 0)).segments();
+    return Objects.requireNonNull(segments.getFirst().stripe());
+  }
+
+  private static void destroy(InProcessCluster cluster, Stripe stripe, List<Integer> fragments)
+      throws IOException {
+    for (int fragment : fragments) {
+      var node = stripe.fragments().get(fragment).current().getFirst().node();
+      cluster.stop(node);
+      try (var paths = Files.walk(cluster.layout().node(node).dataFolder())) {
+        for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(path);
+        }
+      }
+    }
+  }
+}
