@@ -49,6 +49,7 @@
     <module>cluster/files</module>
     <module>cluster/network</module>
     <module>cluster/api</module>
+    <module>cluster/backup</module>
     <module>cluster/consensus</module>
     <module>access/s3</module>
     <module>cluster/node</module>
@@ -479,6 +480,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>consensus</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>backup</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -18,6 +18,10 @@
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>backup</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>api</artifactId>
     </dependency>
     <dependency>

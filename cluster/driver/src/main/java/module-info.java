@@ -8,6 +8,7 @@ module io.lumeo.cluster.driver {
   requires io.lumeo.cluster.gateway;
   requires io.lumeo.nbd;
   requires io.lumeo.pools;
+  requires transitive io.lumeo.cluster.backup;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.driver;

@@ -108,6 +108,14 @@ public final class Main {
             "Gets the credentials of a further administrator, for a token.",
             () -> new ClusterJoinCommand(console)),
         new Entry(
+            "cluster restore-data",
+            "Fills the disks of a stopped datanode from a backup of the data.",
+            () -> new ClusterRestoreDataCommand(console)),
+        new Entry(
+            "cluster drill",
+            "Restores a backup into a second cluster, verifies it, and reports the time.",
+            () -> new ClusterDrillCommand(console)),
+        new Entry(
             "cluster master",
             "Runs a master, which keeps the cluster's decisions.",
             () -> new NodeCommand(Peer.Role.MASTER, stop)),

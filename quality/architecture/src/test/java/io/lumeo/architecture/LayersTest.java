@@ -99,10 +99,19 @@ class LayersTest {
                   "cluster.consensus",
                   Set.of("cluster.network", "cluster.protocol", "storage", "block")),
               entry(
+                  "cluster.backup",
+                  Set.of(
+                      "cluster.metadata",
+                      "cluster.network",
+                      "cluster.protocol",
+                      "storage",
+                      "block")),
+              entry(
                   "cluster.node",
                   Set.of(
                       "http",
                       "s3",
+                      "cluster.backup",
                       "cluster.api",
                       "cluster.master",
                       "cluster.metadata",
@@ -118,6 +127,7 @@ class LayersTest {
               entry(
                   "cluster.driver",
                   Set.of(
+                      "cluster.backup",
                       "cluster.files",
                       "cluster.gateway",
                       "cluster.network",
@@ -178,6 +188,7 @@ class LayersTest {
               entry(
                   "cli.cluster",
                   Set.of(
+                      "cluster.backup",
                       "cluster.files",
                       "accounts",
                       "s3",
@@ -222,6 +233,7 @@ class LayersTest {
               entry(
                   "server",
                   Set.of(
+                      "cluster.backup",
                       "alerts",
                       "audit",
                       "cli",

@@ -37,6 +37,9 @@ class EveryCommandInTheDocsIT {
   /// One more cluster: [ClusterErasureIT] runs it at night.
   static final String ERASURE = "cluster-erasure.md";
 
+  /// It starts a cluster twice: [ClusterBackupIT] runs it at night.
+  static final String BACKUP = "cluster-backup.md";
+
   @TempDir Path scratch = Path.of("");
 
   /// Side by side: in a row they would outlast all else in the check of a change.
@@ -67,6 +70,7 @@ class EveryCommandInTheDocsIT {
           .filter(document -> !document.file().endsWith(UPGRADE))
           .filter(document -> !document.file().endsWith("manual/" + FILES))
           .filter(document -> !document.file().endsWith("manual/" + ERASURE))
+          .filter(document -> !document.file().endsWith(BACKUP))
           .toList();
     }
   }

@@ -104,6 +104,8 @@ record PageRunner(Path scratch) {
                 + ":"
                 + ROOT.resolve("bin")
                 + ":"
+                + ROOT.resolve("packaging/scripts")
+                + ":"
                 + System.getenv("PATH")
                 + ":/usr/sbin:/sbin");
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));

@@ -73,7 +73,7 @@ class ExamTest {
 
   /// Only a seed that passes without the fault has found it.
   private static boolean finds(Mutant mutant, long seed) throws ReflectiveOperationException {
-    return mutant.verdict(seed).isPresent() && History.verdict(seed).isEmpty();
+    return mutant.verdict(seed).isPresent() && mutant.verdictOfTheOriginal(seed).isEmpty();
   }
 
   private static void rewritePage() throws IOException {

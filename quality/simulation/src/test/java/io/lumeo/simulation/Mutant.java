@@ -34,8 +34,11 @@ final class Mutant extends ClassLoader {
 
   private final Map<String, ByteArrayOutputStream> compiled = new HashMap<>();
 
+  private final Class<?> history;
+
   Mutant(PlantedFault fault) throws IOException {
     super(Mutant.class.getClassLoader());
+    history = fault.history();
     var sources = new TreeMap<String, String>();
     for (var edit : fault.edits()) {
       var source = sources.getOrDefault(edit.className(), Files.readString(edit.file()));
@@ -46,7 +49,17 @@ final class Mutant extends ClassLoader {
 
   /// The promise that the history of a seed finds broken, if any.
   Optional<String> verdict(long seed) throws ReflectiveOperationException {
-    var verdict = loadClass(History.class.getName()).getDeclaredMethod("verdict", long.class);
+    return verdict(loadClass(history.getName()), seed);
+  }
+
+  /// The same without the fault.
+  Optional<String> verdictOfTheOriginal(long seed) throws ReflectiveOperationException {
+    return verdict(history, seed);
+  }
+
+  private static Optional<String> verdict(Class<?> history, long seed)
+      throws ReflectiveOperationException {
+    var verdict = history.getDeclaredMethod("verdict", long.class);
     verdict.setAccessible(true);
     return ((Optional<?>) verdict.invoke(null, seed)).map(String::valueOf);
   }

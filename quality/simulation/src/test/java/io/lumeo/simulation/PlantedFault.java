@@ -43,6 +43,11 @@ record PlantedFault(String name, String rule, List<Edit> edits) {
     }
   }
 
+  /// The class whose histories are to find it.
+  Class<?> history() {
+    return rule.equals("restore") ? RestoreHistory.class : History.class;
+  }
+
   @Override
   public String toString() {
     return name;

@@ -215,6 +215,34 @@ final class PlantedFaults {
               "nothing sinks from a full performance tier",
               new Edit("datanode/Tiering", "(cold || hurried)", "cold")),
           fault(
+              "restore",
+              "masters from a backup begin at its pids",
+              new Edit(
+                  "metadata/Settlement",
+                  "Math.max(tables.lastPid, census.highestPid()) + PID_LEAP",
+                  "tables.lastPid")),
+          fault(
+              "restore",
+              "masters from a backup take an old generation for the newest",
+              new Edit(
+                  "metadata/Census",
+                  ".max(Comparator.naturalOrder())",
+                  ".min(Comparator.naturalOrder())")),
+          fault(
+              "restore",
+              "masters from a backup do not wait for a datanode",
+              new Edit(
+                  "master/Restoration",
+                  "expected.addAll(backup.datanodes());",
+                  "expected.retainAll(listings.keySet());")),
+          fault(
+              "restore",
+              "what the backup does not know is garbage",
+              new Edit(
+                  "metadata/BackupTables",
+                  "extent != null && extent.nodes().contains(node)",
+                  "false")),
+          fault(
               "space",
               "garbage is never deleted",
               new Edit("master/Audit", "if (garbage.isEmpty()) {", "if (true) {")),

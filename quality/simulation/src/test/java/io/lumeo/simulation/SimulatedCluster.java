@@ -1,12 +1,14 @@
 package io.lumeo.simulation;
 
 import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.master.MetadataBackup;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Node;
@@ -46,6 +48,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// A whole cluster in one thread: the real masters, datanodes and gateways on a simulated clock,
 /// network, consensus and disks. Nothing happens between calls; those that wait move the clock.
@@ -138,6 +141,7 @@ final class SimulatedCluster {
   private Interceptor interceptor = (from, _, request, service) -> service.handle(from, request);
   private Observer observer = (_, _, _) -> {};
   private int submitted;
+  private @Nullable MetadataBackup backup;
 
   /// Starts all processes, and waits until the masters know the datanodes.
   SimulatedCluster(Random random, Shape shape) {
@@ -317,6 +321,23 @@ final class SimulatedCluster {
     observer = replacement;
   }
 
+  /// The masters' state, as `lumeo cluster backup` gets it.
+  byte[] backUp(String id, boolean freeze) throws ClusterException {
+    var part = call(new AdminRequest.Backup(id, freeze, 0));
+    assertThat(part.bytes().byteSize()).isEqualTo(part.totalBytes());
+    return part.bytes().toArray(ValueLayout.JAVA_BYTE);
+  }
+
+  /// Destroys all masters, and starts them again from a backup.
+  void restore(byte[] image) throws IOException {
+    names(Peer.Role.MASTER).forEach(this::kill);
+    log.wipe();
+    newest = new ClusterState(shape.geometry());
+    newestDecision = 0;
+    backup = new MetadataBackup(shape.geometry(), image, List.of());
+    names(Peer.Role.MASTER).forEach(this::start);
+  }
+
   // Time
 
   void run(Duration time) {
@@ -435,6 +456,10 @@ final class SimulatedCluster {
             replicated,
             machine,
             new Master.Settings("simulated", timings, () -> oldestMaster));
+
+    if (backup != null) {
+      master.restoreFrom(backup);
+    }
     master.start();
     return master;
   }

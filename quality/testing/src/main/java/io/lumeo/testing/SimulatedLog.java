@@ -91,6 +91,14 @@ public final class SimulatedLog {
     return committed.size();
   }
 
+  /// Loses all that was committed and saved, as when every master's folder is emptied. The masters
+  /// must be dead.
+  public void wipe() {
+    committed.clear();
+    participants.clear();
+    leader = null;
+  }
+
   /// Holds an election for no reason, as an overloaded machine does.
   public void depose() {
     elect();

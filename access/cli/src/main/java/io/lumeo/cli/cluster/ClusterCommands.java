@@ -3,8 +3,10 @@ package io.lumeo.cli.cluster;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.Printer;
+import io.lumeo.cli.ProgressBar;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.storage.StorageSystems;
+import io.lumeo.cluster.backup.BackupSummary;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.storage.NameResolver;
@@ -12,6 +14,7 @@ import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -54,6 +57,9 @@ public final class ClusterCommands {
 
   /// What `token` prints for programs.
   record Token(String token, Role role, long validForSeconds) {}
+
+  /// What `adopt` prints for programs.
+  record Adopted(String name, String uuid) {}
 
   /// What `remove` prints for programs.
   record Removed(String removed) {}
@@ -359,6 +365,123 @@ public final class ClusterCommands {
               return new Revoked(name, role);
             });
     printer(options).done(whose + " is revoked", revoked);
+  }
+
+  @Command(
+      name = "backup",
+      description = {
+        "Saves the masters' state of one moment as a tar.gz file in DIR, and prints its path.",
+        "With --data it saves all volumes and files too, as a folder that shares with the one before what has not changed."
+      })
+  void backup(
+      @Mixin ClusterOptions options,
+      @Parameters(paramLabel = "DIR", description = "The folder of the backups.") Path folder,
+      @Option(names = "--data", description = "The data too.") boolean data)
+      throws StorageFailure, IOException {
+    var cluster = cluster(options);
+    BackupSummary taken;
+    try (var bar = new ProgressBar(console.err(), options.output().isWatched(console))) {
+      taken =
+          cluster.change(
+              "cluster.backup",
+              "cluster",
+              "take a backup into " + folder.toAbsolutePath(),
+              () -> cluster.administration().backUp(folder, data, bar));
+    }
+    printer(options).done(taken.path(), taken);
+  }
+
+  @Command(
+      name = "restore",
+      description = {
+        "Waits until the masters are restored from a backup, and tells what the datanodes knew better.",
+        "A restore begins when masters start with an unpacked backup in their data_dir."
+      })
+  void restore(
+      @Mixin WaitOptions options,
+      @Option(
+              names = "--without",
+              paramLabel = "NODE",
+              split = ",",
+              description = "Do not wait for these datanodes, or for their disks; asks first.")
+          @Nullable List<String> without,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do it without asking.")
+          boolean yes)
+      throws StorageFailure, IOException {
+    var cluster = cluster(options);
+    var leftOut = without == null ? List.<String>of() : without;
+    if (!leftOut.isEmpty()) {
+      var names = String.join(", ", leftOut);
+      console.requireConsent(
+          yes,
+          "what only %s holds is left out, and volumes may silently have older data instead"
+              .formatted(names));
+      cluster.change(
+          "cluster.restore",
+          "cluster",
+          "restore without " + names,
+          () -> cluster.administration().restore(leftOut));
+    }
+    var printer = printer(options);
+    var report =
+        new Waiting(options, printer)
+            .until(() -> cluster.administration().restore(leftOut), RestoreText::left);
+    printer.document(report, () -> RestoreText.print(report, printer));
+  }
+
+  @Command(name = "adopt", description = "Makes a volume of extents that a restore has found.")
+  void adopt(
+      @Mixin ClusterOptions options,
+      @Parameters(paramLabel = "FOUND", description = "As 'lumeo cluster restore' lists it.")
+          String found,
+      @Parameters(paramLabel = "NAME", description = "The name of the new volume.") String name,
+      @Option(
+              names = "--over",
+              paramLabel = "SNAPSHOT",
+              description =
+                  "What it was cloned from or rolled back to; else it reads as zeroes where it was not written.")
+          @Nullable String over)
+      throws StorageFailure, IOException {
+    var cluster = cluster(options);
+    var base =
+        over == null
+            ? null
+            : new NameResolver(cluster.system().outline()).volumeOrSnapshot(over).uuid();
+    var uuid =
+        cluster.change(
+            "cluster.adopt",
+            "cluster",
+            "make the volume %s of %s".formatted(name, found),
+            () -> cluster.administration().adopt(found, name, base));
+    printer(options)
+        .done("volume '%s' is made of %s".formatted(name, found), new Adopted(name, uuid));
+  }
+
+  @Command(
+      name = "discard",
+      description =
+          "Deletes extents that a restore has found, or all on a datanode that has missed it, and asks first.")
+  void discard(
+      @Mixin ClusterOptions options,
+      @Parameters(paramLabel = "FOUND", description = "As 'lumeo cluster restore' lists it.")
+          String found,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do it without asking.")
+          boolean yes)
+      throws StorageFailure, IOException {
+    var cluster = cluster(options);
+    console.requireConsent(
+        yes, RestoreText.loss(cluster.administration().restore(List.of()), found));
+    var left =
+        cluster.change(
+            "cluster.discard",
+            "cluster",
+            "discard " + found,
+            () -> cluster.administration().discard(found));
+    printer(options).done(found + " is discarded", left);
   }
 
   private ChosenCluster cluster(ClusterOptions options) throws StorageFailure, IOException {

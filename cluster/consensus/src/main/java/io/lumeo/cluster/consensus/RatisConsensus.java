@@ -5,8 +5,10 @@ import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.apache.ratis.server.RaftServerConfigKeys.Log;
 
 /// Provides [RatisLog] as a service.
 public final class RatisConsensus implements Consensus {
@@ -15,6 +17,8 @@ public final class RatisConsensus implements Consensus {
 
   @Override
   public void bootstrap(Path folder, List<ReplicatedLog.Member> members) throws IOException {
+    Files.createDirectories(folder);
+    new Seal(folder).clear();
     Members.writeInitial(folder, members);
   }
 

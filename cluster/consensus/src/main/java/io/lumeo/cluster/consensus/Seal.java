@@ -84,6 +84,11 @@ final class Seal {
     write(text);
   }
 
+  /// Forgets what was in a folder that has been emptied on purpose.
+  void clear() throws IOException {
+    Files.deleteIfExists(file);
+  }
+
   /// Moves the folder to a free name beside it, and returns that.
   Path setAside() throws IOException {
     Path aside;

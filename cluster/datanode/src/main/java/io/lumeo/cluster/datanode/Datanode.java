@@ -317,6 +317,7 @@ public final class Datanode implements Service {
       case ListReplicas list -> reporter.list(list);
       case Inspect inspect -> reporter.inspect(inspect);
       case DatanodeRequest.Verify(var pid) -> scrubber.verify(table.holding(pid, 0));
+      case DatanodeRequest.AskHighest _ -> completedFuture(table.highest());
       case Scrub scrub -> completedFuture(scrubber.scrub(scrub));
       case Ping(var other) ->
           other == null

@@ -136,6 +136,7 @@ final class Decisions {
 
   private static ReplicaHeader prepared(ReplicaHeader header, Preparation wanted) {
     return header
+        .withLabel(wanted.label())
         .withGeneration(wanted.generation())
         .withDecision(wanted.generation(), ReplicaHeader.NO_ROUND);
   }

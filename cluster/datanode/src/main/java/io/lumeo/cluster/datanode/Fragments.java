@@ -17,6 +17,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest.Surveyed;
 import io.lumeo.cluster.protocol.DatanodeRequest.SyncFragment;
 import io.lumeo.cluster.protocol.DatanodeRequest.SyncProgress;
 import io.lumeo.cluster.protocol.Network;
+import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Stripe;
 import java.lang.foreign.MemorySegment;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// Makes, mends and proves the fragments of erasure-coded extents. A fragment is synced as any
 /// replica is, from a source that computes its blocks instead of reading them.
@@ -51,7 +53,7 @@ final class Fragments {
     var computing =
         new SyncRound.Context(
             context.loop(),
-            new ComputedSource(stripe, fragment),
+            new ComputedSource(stripe, fragment, order.label()),
             context.settings(),
             context.table(),
             context.mover(),
@@ -106,7 +108,10 @@ final class Fragments {
     private final Stripe stripe;
     private final int fragment;
 
-    ComputedSource(Stripe stripe, int fragment) {
+    private final @Nullable ReplicaLabel label;
+
+    ComputedSource(Stripe stripe, int fragment, @Nullable ReplicaLabel label) {
+      this.label = label;
       this.stripe = stripe;
       this.fragment = fragment;
     }
@@ -129,7 +134,7 @@ final class Fragments {
     private Surveyed survey() {
       var mapped = new BitSet();
       mapped.set(0, stripe.blocksOf(fragment));
-      return new Surveyed(new Mark(0, 0), Blocks.of(mapped), null);
+      return new Surveyed(new Mark(0, 0), Blocks.of(mapped), null, label);
     }
 
     private CompletableFuture<Data> fetch(Fetch fetch) {

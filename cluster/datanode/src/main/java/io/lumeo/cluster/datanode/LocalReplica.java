@@ -104,7 +104,8 @@ final class LocalReplica {
         now.provisioned(),
         heldBlocks,
         sharedBlocks,
-        mappedBlocks);
+        mappedBlocks,
+        now.label());
   }
 
   /// Reads, again if the replica has moved to another disk meanwhile.

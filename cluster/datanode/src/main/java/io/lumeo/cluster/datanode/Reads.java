@@ -77,7 +77,8 @@ final class Reads {
           var changed = replica.changeLog.since(asked.since());
           return replica
               .mappedBlocks()
-              .thenApply(mapped -> new Surveyed(mark, Blocks.of(mapped), changed));
+              .thenApply(mapped ->
+                  new Surveyed(mark, Blocks.of(mapped), changed, replica.header().label()));
         });
   }
 

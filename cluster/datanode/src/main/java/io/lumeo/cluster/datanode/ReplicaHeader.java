@@ -1,5 +1,6 @@
 package io.lumeo.cluster.datanode;
 
+import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
 import java.io.IOException;
 import java.lang.foreign.MemoryLayout;
@@ -8,6 +9,7 @@ import java.lang.foreign.StructLayout;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
 
 /// What a replica keeps durably beside its bytes.
 ///
@@ -15,6 +17,7 @@ import java.util.Comparator;
 /// @param round of the last sync of that decision, or [#NO_ROUND]
 /// @param provisioned the decision that last made it thin or thick, or 0
 /// @param lineage with whom it may share blocks
+/// @param label null if an earlier release has made it
 record ReplicaHeader(
     ReplicaState state,
     long generation,
@@ -23,7 +26,8 @@ record ReplicaHeader(
     boolean thin,
     boolean pinned,
     long provisioned,
-    Lineage lineage) {
+    Lineage lineage,
+    @Nullable ReplicaLabel label) {
   static final long NO_ROUND = Long.MIN_VALUE;
 
   /// Orders two copies of one replica, as a crash during a move or a returning disk leaves them.
@@ -52,7 +56,12 @@ record ReplicaHeader(
           LONG.withName("provisioned"),
           LONG.withName("family"),
           LONG.withName("parent"),
-          LONG.withName("moves"));
+          LONG.withName("moves"),
+          // A header without a label ends here.
+          LONG.withName("volume"),
+          LONG.withName("branch"),
+          LONG.withName("slot"),
+          LONG.withName("size"));
 
   /// Where a replica's blocks came from.
   ///
@@ -66,11 +75,13 @@ record ReplicaHeader(
 
   /// Of a replica that is being made, and has obeyed nothing.
   static ReplicaHeader unfinished(boolean thin, boolean pinned) {
-    return new ReplicaHeader(ReplicaState.SYNCING, 0, 0, NO_ROUND, thin, pinned, 0, Lineage.NONE);
+    return new ReplicaHeader(
+        ReplicaState.SYNCING, 0, 0, NO_ROUND, thin, pinned, 0, Lineage.NONE, null);
   }
 
   static ReplicaHeader decode(long pid, byte[] bytes) throws IOException {
-    if (bytes.length != LAYOUT.byteSize() || bytes[(int) at("format")] != FORMAT) {
+    boolean labelled = bytes.length == LAYOUT.byteSize();
+    if ((!labelled && bytes.length != at("volume")) || bytes[(int) at("format")] != FORMAT) {
       throw new IOException(
           "extent %d has a header of an unknown format; run the version of Lumeo that wrote it"
               .formatted(pid));
@@ -89,11 +100,20 @@ record ReplicaHeader(
         new Lineage(
             from.get(LONG, at("family")),
             from.get(LONG, at("parent")),
-            from.get(LONG, at("moves"))));
+            from.get(LONG, at("moves"))),
+        labelled ? label(from) : null);
+  }
+
+  private static ReplicaLabel label(MemorySegment from) {
+    return new ReplicaLabel(
+        from.get(LONG, at("volume")),
+        from.get(LONG, at("branch")),
+        (int) from.get(LONG, at("slot")),
+        from.get(LONG, at("size")));
   }
 
   byte[] encode() {
-    var bytes = new byte[(int) LAYOUT.byteSize()];
+    var bytes = new byte[(int) (label == null ? at("volume") : LAYOUT.byteSize())];
     var to = MemorySegment.ofArray(bytes);
     int flags =
         (isComplete() ? COMPLETE : 0)
@@ -109,6 +129,12 @@ record ReplicaHeader(
     to.set(LONG, at("family"), lineage.family());
     to.set(LONG, at("parent"), lineage.parent());
     to.set(LONG, at("moves"), lineage.moves());
+    if (label != null) {
+      to.set(LONG, at("volume"), label.volume());
+      to.set(LONG, at("branch"), label.branch());
+      to.set(LONG, at("slot"), label.slot());
+      to.set(LONG, at("size"), label.sizeBytes());
+    }
     return bytes;
   }
 
@@ -119,27 +145,35 @@ record ReplicaHeader(
 
   ReplicaHeader withState(ReplicaState state) {
     return new ReplicaHeader(
-        state, generation, decision, round, thin, pinned, provisioned, lineage);
+        state, generation, decision, round, thin, pinned, provisioned, lineage, label);
   }
 
   ReplicaHeader withGeneration(long generation) {
     return new ReplicaHeader(
-        state, generation, decision, round, thin, pinned, provisioned, lineage);
+        state, generation, decision, round, thin, pinned, provisioned, lineage, label);
   }
 
   ReplicaHeader withDecision(long decision, long round) {
     return new ReplicaHeader(
-        state, generation, decision, round, thin, pinned, provisioned, lineage);
+        state, generation, decision, round, thin, pinned, provisioned, lineage, label);
   }
 
   ReplicaHeader withProvisioning(boolean thin, boolean pinned, long provisioned) {
     return new ReplicaHeader(
-        state, generation, decision, round, thin, pinned, provisioned, lineage);
+        state, generation, decision, round, thin, pinned, provisioned, lineage, label);
   }
 
   ReplicaHeader withLineage(Lineage lineage) {
     return new ReplicaHeader(
-        state, generation, decision, round, thin, pinned, provisioned, lineage);
+        state, generation, decision, round, thin, pinned, provisioned, lineage, label);
+  }
+
+  /// Null leaves the label as it is.
+  ReplicaHeader withLabel(@Nullable ReplicaLabel newLabel) {
+    return newLabel == null
+        ? this
+        : new ReplicaHeader(
+            state, generation, decision, round, thin, pinned, provisioned, lineage, newLabel);
   }
 
   private static long at(String field) {

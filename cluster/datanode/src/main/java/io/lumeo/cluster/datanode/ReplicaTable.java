@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Geometry;
@@ -76,6 +77,15 @@ final class ReplicaTable {
   /// The highest decision of a tombstone that is forgotten. It stands in for all of them.
   long forgottenDecision() {
     return forgottenDecision;
+  }
+
+  DatanodeRequest.Highest highest() {
+    long decision = forgottenDecision;
+    for (var replica : replicas.values()) {
+      long provisioned = replica.isPresent() ? replica.header().provisioned() : 0;
+      decision = Math.max(decision, Math.max(replica.decision(), provisioned));
+    }
+    return new DatanodeRequest.Highest(decision, replicas.isEmpty() ? 0 : replicas.lastKey());
   }
 
   /// The entry of an extent, made if there is none.

@@ -7,7 +7,6 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest.Data;
 import io.lumeo.cluster.protocol.DatanodeRequest.Fetch;
-import io.lumeo.cluster.protocol.DatanodeRequest.Mark;
 import io.lumeo.cluster.protocol.DatanodeRequest.Survey;
 import io.lumeo.cluster.protocol.DatanodeRequest.Surveyed;
 import io.lumeo.cluster.protocol.DatanodeRequest.Sync;
@@ -176,7 +175,7 @@ final class SyncRound {
           remainingBytes = (long) blocks.cardinality() * blockBytes;
           var queue = blocks.stream().iterator();
           return Steps.forAll(Collections.nCopies(WINDOW, queue), shared -> work(shared, first))
-              .thenCompose(_ -> replica.turns.take(() -> finish(first, survey.mark())));
+              .thenCompose(_ -> replica.turns.take(() -> finish(first, survey)));
         });
   }
 
@@ -337,18 +336,22 @@ final class SyncRound {
   }
 
   /// The content is durable before the header says that it is complete.
-  private CompletableFuture<Done> finish(String first, Mark mark) throws ClusterException {
+  private CompletableFuture<Done> finish(String first, Surveyed survey) throws ClusterException {
     checkWanted();
     context.table().recountHeirs(replica);
     if (order.mode() != SyncMode.RECONCILE) {
       replica.position = null;
-      replica.baseline = new LocalReplica.Baseline(first, mark, doubtful);
+      replica.baseline = new LocalReplica.Baseline(first, survey.mark(), doubtful);
     }
     var before = replica.header();
     var after =
         switch (order.mode()) {
           case PRECOPY -> before;
-          case FINAL -> before.withState(ReplicaState.COMPLETE).withGeneration(order.generation());
+          case FINAL ->
+              before
+                  .withState(ReplicaState.COMPLETE)
+                  .withGeneration(order.generation())
+                  .withLabel(survey.label());
           case RECONCILE ->
               before.withState(stillDamaged ? ReplicaState.DAMAGED : ReplicaState.COMPLETE);
         };

@@ -1,5 +1,8 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.cluster.backup.BackupSummary;
+import io.lumeo.cluster.backup.DataBackupWriter;
+import io.lumeo.cluster.backup.MetadataArchive;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.AdminRequest;
@@ -8,13 +11,18 @@ import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
 
 /// What operators do to the nodes of a cluster: the [extension][StorageSystem#extension] of its
 /// system. A change returns when the masters have decided it; [#status] shows the work that
@@ -215,6 +223,36 @@ public final class ClusterAdministration {
   /// A failure of the files in the terms of the storage model.
   public static StorageFailure failure(String what, IOException cause) {
     return ClusterFailures.of(what, cause);
+  }
+
+  /// Takes a backup into `folder`: of the masters' state, or with `data` of all that the cluster
+  /// holds.
+  public BackupSummary backUp(Path folder, boolean data, Progress progress) throws StorageFailure {
+    return masters.with(
+        "take a backup",
+        client ->
+            data
+                ? DataBackupWriter.take(client, folder, progress)
+                : MetadataArchive.take(client, folder));
+  }
+
+  /// See [AdminRequest.Restore].
+  public RestoreReport restore(List<String> without) throws StorageFailure {
+    return masters.call("ask about the restore", new AdminRequest.Restore(without));
+  }
+
+  /// See [AdminRequest.Adopt]; returns the uuid of the new volume.
+  public String adopt(String found, String name, @Nullable String over) throws StorageFailure {
+    Forms.checkName(name);
+    var uuid = UUID.randomUUID().toString();
+    masters.call("adopt what was found", new AdminRequest.Adopt(found, uuid, name, over));
+    return uuid;
+  }
+
+  /// See [AdminRequest.Discard]; returns what is left.
+  public RestoreReport discard(String found) throws StorageFailure {
+    masters.call("discard what was found", new AdminRequest.Discard(found));
+    return restore(List.of());
   }
 
   private void requireDatanode(String node) throws StorageFailure {

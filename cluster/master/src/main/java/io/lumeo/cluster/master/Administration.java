@@ -32,6 +32,7 @@ final class Administration {
   private final Salvages salvages;
   private final Membership membership;
   private final Scans scans;
+  private final Backups backups;
   private final Rebalancer rebalancer;
   private final Supplier<ClusterStatus> status;
 
@@ -41,6 +42,7 @@ final class Administration {
       Salvages salvages,
       Membership membership,
       Scans scans,
+      Backups backups,
       Rebalancer rebalancer,
       Supplier<ClusterStatus> status) {
     this.term = term;
@@ -49,6 +51,7 @@ final class Administration {
     this.salvages = salvages;
     this.membership = membership;
     this.scans = scans;
+    this.backups = backups;
     this.rebalancer = rebalancer;
     this.status = status;
   }
@@ -76,14 +79,15 @@ final class Administration {
       case AdminRequest.RemoveMaster(var node) -> membership.removeMaster(node);
       case AdminRequest.Rebalance(var running) -> rebalancer.setRunning(running);
       case AdminRequest.LimitRepair(var bytesPerSecond) -> rebalancer.setLimit(bytesPerSecond);
-      case AdminRequest.AddToken token -> addToken(token);
       case AdminRequest.Revoke(var peer) -> new Enrollments(term).revoke(peer);
       case AdminRequest.ListEnrolled(var known) ->
           completedFuture(new Enrollments(term).list(known));
+      case AdminRequest.AddToken token -> addToken(term, token);
+      case AdminRequest.OfBackups<?> ofBackups -> backups.handle(ofBackups);
     };
   }
 
-  private CompletableFuture<Done> addToken(AdminRequest.AddToken token) {
+  static CompletableFuture<Done> addToken(Term term, AdminRequest.AddToken token) {
     if (!token.validFor().isPositive() || token.validFor().toDays() > MAX_TOKEN_DAYS) {
       return ClusterException.failure(
           Code.INVALID,

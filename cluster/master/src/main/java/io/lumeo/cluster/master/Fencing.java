@@ -85,6 +85,7 @@ final class Fencing {
         originGeneration,
         extent.thin(),
         extent.pinned(),
-        session);
+        session,
+        term.state().label(extent.pid()));
   }
 }

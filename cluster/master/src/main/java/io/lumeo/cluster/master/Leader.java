@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// All that a master does while it leads, for one [Term]: it puts the parts together, and hands
 /// each request to the one that answers it.
-final class Leader {
+final class Leader implements Office {
   private final Term term;
   private final FailureDetector detector;
   private final Inventories inventories;
@@ -31,6 +31,7 @@ final class Leader {
   private final Leases leases;
   private final Openings openings;
   private final Overflows overflows;
+  private final Findings findings;
   private final Administration administration;
   private final FileService files;
 
@@ -53,6 +54,9 @@ final class Leader {
     var rebalancer = new Rebalancer(term, relocations, repair, inventories);
     var coder = new Coder(term);
     files = new FileService(term, coder, mending);
+
+    findings = new Findings(term);
+    var backups = new Backups(term, drains, findings);
     var sources =
         new StatusReport.Sources(
             gateways,
@@ -63,6 +67,7 @@ final class Leader {
             repair,
             rebalancer,
             coder,
+            backups,
             new Maintenance(term));
     var submissions = new Submissions(term, drains, leases);
     administration =
@@ -72,19 +77,23 @@ final class Leader {
             new Salvages(term, detector, mending, submissions),
             new Membership(term, gateways),
             new Scans(term, inventories),
+            backups,
             rebalancer,
             () -> new StatusReport(settings, term.state(), term.log().status()).current(sources));
   }
 
-  Term term() {
+  @Override
+  public Term term() {
     return term;
   }
 
-  double heartbeatFailureRatio() {
+  @Override
+  public double heartbeatFailureRatio() {
     return detector.failureRatio();
   }
 
-  CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
+  @Override
+  public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
     return switch (request) {
       case MasterRequest<?> ofNode -> handleNode(from, ofNode);
       case AdminRequest<?> ofAdmin -> administration.handle(ofAdmin);
@@ -119,6 +128,10 @@ final class Leader {
           Code.DENIED,
           "the heartbeat of datanode %s came with the certificate of %s; correct its node_id"
               .formatted(status.node(), from.id()));
+    }
+
+    if (!term.state().isAdmitted(status.node())) {
+      return findings.admit(status).thenApply(_ -> new MasterRequest.Members(masters()));
     }
     detector.heartbeat(status, vitals);
     inventories.heartbeat(status);

@@ -62,7 +62,8 @@ public final class Master implements Service {
   private final Settings settings;
   private final Map<Long, CompletableFuture<?>> unanswered = new LinkedHashMap<>();
   private final MovingAverage latencyMillis = new MovingAverage();
-  private @Nullable Leader leader;
+  private @Nullable Office leader;
+  private @Nullable MetadataBackup backup;
   private long term;
   private long loggedTerm;
   private long asked;
@@ -83,6 +84,12 @@ public final class Master implements Service {
     this.log = log;
     this.machine = machine;
     this.settings = settings;
+  }
+
+  /// Has it restore the state from a backup if it finds that blank when it leads. To be called
+  /// before [#start].
+  public void restoreFrom(MetadataBackup given) {
+    backup = given;
   }
 
   /// Runs it until its loop ends. May be called from any thread.
@@ -117,7 +124,7 @@ public final class Master implements Service {
   }
 
   private CompletableFuture<Record> ask(
-      Function<Leader, CompletableFuture<? extends Record>> question) {
+      Function<Office, CompletableFuture<? extends Record>> question) {
     followLog();
     if (leader == null) {
       return failedFuture(notLeader());
@@ -176,7 +183,10 @@ public final class Master implements Service {
 
   private void followLog() {
     long leading = log.leadingTerm();
-    if (leading == term && (leader == null || leader.term().tenure() == machine.tenure())) {
+    if (!machine.state().isBlank()) {
+      backup = null;
+    }
+    if (leading == term && (leader == null || isInOffice(leader))) {
       return;
     }
     stepDown();
@@ -187,7 +197,8 @@ public final class Master implements Service {
           tenure -> {
             if (term == leading && leader == null) {
               var begun = new Term(loop, network, log, machine.state(), settings, (Long) tenure);
-              leader = new Leader(begun, settings);
+
+              leader = isRestoring() ? new Restoration(begun, backup) : new Leader(begun, settings);
             }
           },
           _ -> {
@@ -197,6 +208,15 @@ public final class Master implements Service {
             }
           });
     }
+  }
+
+  private boolean isInOffice(Office office) {
+    return office.term().tenure() == machine.tenure()
+        && (office instanceof Restoration) == isRestoring();
+  }
+
+  private boolean isRestoring() {
+    return machine.state().isLoading() || (backup != null && machine.state().isBlank());
   }
 
   private void stepDown() {

@@ -29,6 +29,7 @@ final class StatusReport {
       RepairScheduler repair,
       Rebalancer rebalancer,
       Coder coder,
+      Backups backups,
       Maintenance maintenance) {}
 
   private final Master.Settings settings;
@@ -97,6 +98,7 @@ final class StatusReport {
         .filter(gateway -> !gateway.up())
         .forEach(gateway ->
             attention.add("gateway " + gateway.node() + " is down; start it, or remove it"));
+    leader.backups().attention().forEach(attention::add);
     var waiting =
         tally(
             Stream.of(mending.waits(), repair.waits(), leader.rebalancer().waits())

@@ -107,6 +107,7 @@ final class Syncs {
     }
     var sources = new ArrayList<>(sync.sources());
     sources.add(DatanodeRequest.SyncFragment.COMPUTED);
-    return new DatanodeRequest.SyncFragment(sync.from(sources), stripe.get());
+    return new DatanodeRequest.SyncFragment(
+        sync.from(sources), stripe.get(), term.state().label(sync.pid()));
   }
 }

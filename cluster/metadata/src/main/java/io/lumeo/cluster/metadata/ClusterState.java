@@ -6,6 +6,8 @@ import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.Explanation;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ReplicaLabel;
+import io.lumeo.cluster.protocol.RestoreReport;
 import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.Slot;
 import io.lumeo.cluster.protocol.VolumeChange;
@@ -16,6 +18,8 @@ import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -37,7 +41,9 @@ public final class ClusterState {
 
   /// Applies a command or refuses it.
   public Outcome apply(Command command) {
-    return new Decisions(tables).apply(command);
+    var outcome = new Decisions(tables).apply(command);
+    tables = Objects.requireNonNullElse(tables.backups.successor, tables);
+    return outcome;
   }
 
   /// Writes the state. Equal states give equal bytes.
@@ -186,7 +192,9 @@ public final class ClusterState {
   public boolean isWanted(long pid, String node) {
     var extent = tables.extents.get(pid);
     var row = tables.nodes.get(node);
-    return extent == null ? pid > tables.lastPid : row != null && extent.placeOf(row) >= 0;
+    return extent == null
+        ? pid > tables.lastPid || tables.backups.keeps(pid, node)
+        : row != null && extent.placeOf(row) >= 0;
   }
 
   /// The nearest ancestor that still exists, with which an extent may share blocks.
@@ -362,6 +370,84 @@ public final class ClusterState {
   /// @throws ClusterException as the change would be refused
   public Explanation.Effect preview(VolumeChange change) throws ClusterException {
     return new Forecast(tables).preview(change);
+  }
+
+  // Backups
+
+  /// The label that the replicas of an extent get with its next generation, or a fragment when it
+  /// is computed; else null.
+  public @Nullable ReplicaLabel label(long pid) {
+    var extent = tables.extents.get(pid);
+    var stripe = extent == null ? null : extent.stripe();
+    if (stripe != null) {
+      return stripe.label(pid, tables.geometry);
+    }
+    var row = extent == null ? null : extent.writer;
+    if (row == null) {
+      return null;
+    }
+    int slot =
+        row.unborn.entrySet().stream()
+            .filter(it -> it.getValue().pid == pid)
+            .map(Map.Entry::getKey)
+            .findAny()
+            .orElseGet(() -> Arrays.asList(row.slots).indexOf(extent));
+    return new ReplicaLabel(ReplicaLabel.key(row.uuid()), row.branch, slot, row.volume.sizeBytes());
+  }
+
+  /// The extents that hold data and that something refers to, but for fragments that are still
+  /// being made. Visits all extents.
+  public List<Extent> writtenExtents() {
+    return tables.extents.all().stream()
+        .filter(row -> row.generation > 0 && row.referrers > 0)
+        .filter(row -> Optional.ofNullable(row.stripe()).map(StripeRow::original).isEmpty())
+        .map(views()::extent)
+        .toList();
+  }
+
+  /// The backup that holds extents, by [Command.Freeze].
+  public Optional<String> dataBackup() {
+    return Optional.ofNullable(tables.backups.holder);
+  }
+
+  /// Whether it has never had a datanode or a volume, so that a backup may replace it.
+  public boolean isBlank() {
+    return new BackupRules(tables).isBlank();
+  }
+
+  /// Whether a [Command.LoadState] has begun to replace it.
+  public boolean isLoading() {
+    return !tables.backups.loaded.isEmpty();
+  }
+
+  /// Whether it comes from a backup.
+  public boolean isRestored() {
+    return tables.backups.restoredAt != null;
+  }
+
+  /// Whether the state accounts for what a datanode holds. After a restore it may not.
+  public boolean isAdmitted(String node) {
+    return !isRestored() || tables.backups.admitted.contains(node);
+  }
+
+  /// How many extents a restore has found that belong to no volume.
+  public int foundExtents() {
+    return tables.backups.found.size();
+  }
+
+  /// Empty unless it [#isRestored].
+  public Optional<RestoreReport> restoreReport(List<String> latecomers) {
+    var backups = tables.backups;
+    return Optional.ofNullable(backups.restoredAt)
+        .map(at ->
+            new RestoreReport(
+                at,
+                List.of(),
+                List.copyOf(backups.admitted),
+                List.copyOf(backups.changed),
+                List.copyOf(backups.missingFiles),
+                new FoundExtents(tables).list(),
+                latecomers));
   }
 
   private Views views() {

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.FileChange;
@@ -8,6 +9,7 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.VolumeChange;
 import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// A decision for [ClusterState]. Each that is applied gets the next number of one counter. Leaders
 /// propose on what they saw earlier, so every command names what it relies on, and is refused, with
@@ -184,6 +186,29 @@ public sealed interface Command {
 
   /// Frees the fragments that were to replace a snapshot.
   record AbandonCoding(String volume) implements Command {}
+
+  // Backups
+
+  /// The commands about backups.
+  sealed interface OfBackups extends Command {}
+
+  /// Makes all written extents copy on write, and keeps their replicas until the [Thaw]. Refused
+  /// with `BUSY` while any is not closed.
+  record Freeze(String backup) implements OfBackups {}
+
+  record Thaw(String backup) implements OfBackups {}
+
+  /// A part of a saved state, which with its last part replaces a blank one. Part 0 begins anew.
+  record LoadState(int part, String base64, boolean last) implements OfBackups {}
+
+  /// Lets an empty datanode into a cluster that was restored.
+  record Admit(String node) implements OfBackups {}
+
+  /// See [AdminRequest.Adopt]; a repeat succeeds.
+  record AdoptFound(String found, String uuid, String name, @Nullable String over, Instant at)
+      implements OfBackups {}
+
+  record DiscardFound(String found) implements OfBackups {}
 
   /// Several commands in one entry, each applied and answered by itself.
   record Batch(List<Command> commands) implements Command {}

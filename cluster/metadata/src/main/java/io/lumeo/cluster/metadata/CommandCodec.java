@@ -67,6 +67,7 @@ public final class CommandCodec {
           ProtocolCodec.write(out.number(1).text(c.id()), c.change()).instant(c.at());
       case Command.ChangeFiles c -> out.number(40).number(c.id()).json(c.change()).instant(c.at());
       case Command.Scan _ -> out.number(2);
+      case Command.OfBackups c -> BackupCodec.write(out, c);
       case Command.SetProfile c -> out.number(3).constant(c.profile());
       case Command.Report c ->
           ProtocolCodec.write(out.number(4), c.status())
@@ -137,6 +138,7 @@ public final class CommandCodec {
     return switch (kind) {
       case 1 -> new Command.ChangeVolumes(in.text(), ProtocolCodec.change(in), in.instant());
       case 2 -> new Command.Scan();
+      case 70, 71, 72, 73, 74, 75 -> BackupCodec.read(kind, in);
       case 3 -> new Command.SetProfile(in.constant(SpaceProfile.values()));
       case 4 -> new Command.Report(ProtocolCodec.status(in), in.number(), in.list(() -> usage(in)));
       case 5 -> new Command.SetLiveness(in.text(), in.flag());

@@ -29,6 +29,7 @@ final class Decisions {
       case Command.Batch c -> new Outcome.Batch(c.commands().stream().map(this::apply).toList());
       case Command.ChangeVolumes c -> changeVolumes(c);
       case Command.ChangeFiles c -> applied(List.of(FileChanges.commit(tables, c)));
+      case Command.OfBackups c -> done(() -> new BackupRules(tables).apply(c));
       case Command.Scan _ -> done(() -> new SpaceScan(tables).run());
       case Command.SetProfile c -> done(() -> tables.profile = c.profile());
       case Command.Report c -> done(() -> new Membership(tables).report(c));

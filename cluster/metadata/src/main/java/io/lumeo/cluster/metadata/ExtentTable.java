@@ -33,13 +33,20 @@ final class ExtentTable {
     return row;
   }
 
-  /// Adds an extent whose pid is above all others.
+  /// Quick if its pid is above all others, which it is except after a restore.
   void add(ExtentRow row) {
     if (end == pids.length) {
       resize(end + end / 4);
     }
-    pids[end] = row.pid;
-    rows[end++] = row;
+    int at = end == 0 || pids[end - 1] < row.pid ? end : Arrays.binarySearch(pids, 0, end, row.pid);
+    if (at < 0 || at == end) {
+      at = at < 0 ? -at - 1 : at;
+      System.arraycopy(pids, at, pids, at + 1, end - at);
+      System.arraycopy(rows, at, rows, at + 1, end - at);
+      end++;
+    }
+    pids[at] = row.pid;
+    rows[at] = row;
     size++;
   }
 

@@ -61,6 +61,7 @@ final class Membership {
     var node = tables.node(command.node());
     var repairs = new Repairs(tables);
     var extents = tables.rows(node.located);
+    new FoundExtents(tables).requireDispensable(node);
     for (var extent : extents) {
       if (extent.referrers > 0) {
         repairs.requireDispensable(extent, node);
@@ -73,6 +74,7 @@ final class Membership {
         tables.forget(extent);
       }
     }
+    new FoundExtents(tables).leave(node);
     tables.nodes.remove(node.id());
     tables.ledger.setNode(node.index, null);
   }

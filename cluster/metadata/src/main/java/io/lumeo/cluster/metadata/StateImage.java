@@ -73,6 +73,7 @@ final class StateImage {
       rows(
           tables.recentChanges.entrySet(), each -> out.text(each.getKey()).number(each.getValue()));
       rows(tables.staleLineages, this::lineage);
+      BackupCodec.write(out, tables);
       frames.write(stream, out.take());
     }
 
@@ -182,6 +183,9 @@ final class StateImage {
       }
       rows(() -> tables.recentChanges.put(in.text(), in.number()));
       rows(() -> tables.staleLineages.add(lineage()));
+      if (!in.isAtEnd()) { // or an earlier release has saved it
+        BackupCodec.read(in, tables);
+      }
       tables.extents.all().forEach(extent -> tables.ledger.count(extent, 1));
       if (format != FIRST_FORMAT) {
         FileImage.read(tables.files, stream);

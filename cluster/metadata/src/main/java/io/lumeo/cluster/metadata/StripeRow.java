@@ -1,6 +1,9 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ReplicaLabel;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// A stripe as it is kept: a snapshot whose slots are the fragments, each with one replica. It is
@@ -39,5 +42,14 @@ final class StripeRow {
   @Nullable String original() {
     var uuid = volume().uuid();
     return uuid.startsWith(UNFINISHED) ? uuid.substring(UNFINISHED.length()) : null;
+  }
+
+  /// The pids of its fragments follow one another from the id of its lineage on.
+  ReplicaLabel label(long pid, Geometry geometry) {
+    return new ReplicaLabel(
+        ReplicaLabel.key(Objects.requireNonNullElse(original(), volume().uuid())),
+        ReplicaLabel.FRAGMENT,
+        (int) (pid - lineage.id),
+        (long) blocks * geometry.blockBytes());
   }
 }

@@ -166,7 +166,7 @@ final class Stripes {
     return (int) nodes.stream().map(node -> node.status().host()).distinct().count();
   }
 
-  private Volume coded(Volume of, String uuid, String name, int fragments) {
+  Volume coded(Volume of, String uuid, String name, int fragments) {
     long sizeBytes = fragments * tables.geometry.extentBytes();
     return new Volume(
         uuid, name, true, false, sizeBytes, FRAGMENTS, null, of.createdAt(), of.tags());

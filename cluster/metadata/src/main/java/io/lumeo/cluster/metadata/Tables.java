@@ -54,6 +54,7 @@ final class Tables {
   long decision;
   long lastPid;
   long volumeChanges;
+  BackupTables backups = new BackupTables();
   SpaceProfile profile = SpaceProfile.STRICT;
   Command.SetRepair repair = new Command.SetRepair(false, 0);
 

@@ -77,6 +77,13 @@ final class Transaction {
     undo.push(() -> row.resumableEpoch = before);
   }
 
+  /// Tells what is written from now on from what was written before a rollback.
+  void branch(VolumeRow row) {
+    long before = row.branch;
+    row.branch = tables.nextDecision();
+    undo.push(() -> row.branch = before);
+  }
+
   /// Changes all of a volume but its table.
   void redefine(VolumeRow row, Volume volume) {
     remember(row);

@@ -232,6 +232,7 @@ final class VolumeChanges {
     }
     transaction.redefine(row, row.volume.withContent(source.volume.sizeBytes(), source.uuid()));
     transaction.forgetLease(row);
+    transaction.branch(row);
     admit(row, () -> transaction.copyTable(source, row));
   }
 

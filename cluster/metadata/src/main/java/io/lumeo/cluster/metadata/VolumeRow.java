@@ -28,6 +28,9 @@ final class VolumeRow {
   /// See [ClusterState#resumableEpoch].
   long resumableEpoch;
 
+  /// The decision that last rolled it back, or 0.
+  long branch;
+
   VolumeRow(Volume volume, Lineage lineage) {
     this.volume = volume;
     this.lineage = lineage;

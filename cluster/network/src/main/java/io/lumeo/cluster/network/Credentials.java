@@ -1,6 +1,7 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.Peer;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -110,6 +112,11 @@ public final class Credentials {
   /// Also accepts those that are revoked, for a server that tells their holders so.
   X509ExtendedTrustManager issuedTrustManager() {
     return new ClusterTrust(fingerprint(), new Peer.Role[0], _ -> false, authority);
+  }
+
+  /// The revocations that this node has learnt of.
+  public List<Enrolled> revocations() {
+    return revoked().all();
   }
 
   RevocationList revoked() {

@@ -56,6 +56,10 @@ final class RevocationList {
         .forEach(each -> counts.merge(each.peer(), each.revocations(), Math::max));
   }
 
+  List<Enrolled> all() {
+    return counts.entrySet().stream().map(it -> new Enrolled(it.getKey(), it.getValue())).toList();
+  }
+
   /// How many revocations the file has.
   long saved() {
     return saved;

@@ -106,8 +106,7 @@ final class DatanodeWiring implements NodeReport {
 
   /// The mount point of a disk that is not mounted is an empty folder, which must not be filled: so
   /// the data folder remembers the disks elsewhere.
-  private static ExtentStore open(NodeConfiguration node, NodeConfiguration.Disk disk)
-      throws IOException {
+  static ExtentStore open(NodeConfiguration node, NodeConfiguration.Disk disk) throws IOException {
     var note = node.dataFolder().resolve(disk.name() + ".in-use");
     if (Files.exists(note) && !LoggedStore.exists(disk.folder())) {
       throw new StorageException.NotFound(

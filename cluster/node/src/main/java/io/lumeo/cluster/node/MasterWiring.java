@@ -59,6 +59,8 @@ final class MasterWiring implements NodeReport {
             role.electionTimeout(),
             role.maxLogBytes(),
             node.onFatal());
+    var restore = new MasterRestore(configuration, credentials);
+    var backup = restore.begin(consensus());
     var raft = new RaftStart(configuration, settings, credentials, loop, network).open(consensus());
     var log = node.own(raft.log());
     var versions = new PeerVersions(loop, network, log, node.onFatal());
@@ -70,6 +72,10 @@ final class MasterWiring implements NodeReport {
         CompletableFuture.supplyAsync(() -> new Master(loop, network, log, raft.state(), own), loop)
             .join();
     loop.execute(() -> {
+      backup.ifPresent(given -> {
+        master.restoreFrom(given);
+        restore.tidyWhenRestored(loop, raft.state());
+      });
       master.start();
       versions.start();
       CertificateUpkeep.start(loop, network, credentials, List.of(configuration.endpoint()));

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.protocol;
 
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -134,4 +135,34 @@ public sealed interface AdminRequest<R extends Record> extends Request<R> {
   /// @param secretHash the SHA-256 of its secret, in hex
   record AddToken(String secretHash, Peer.Role role, Duration validFor)
       implements AdminRequest<Done> {}
+
+  /// The requests about backups.
+  sealed interface OfBackups<R extends Record> extends AdminRequest<R> {}
+
+  /// A part of the masters' state as it was at one moment, which is that of the first request with
+  /// this `id`. Fails with `STALE` if the leader has changed since, or minutes have passed.
+  ///
+  /// @param freeze whether that moment is also to be one of all volumes: their extents are closed
+  ///   and never change again, and none is deleted until a [HoldBackup] ends that
+  record Backup(String id, boolean freeze, long offset) implements OfBackups<BackupPart> {}
+
+  record BackupPart(long totalBytes, MemorySegment bytes) {}
+
+  /// Renews or ends the hold of a [Backup] on its extents. One that is not renewed ends after two
+  /// minutes, and then this fails with `STALE`.
+  record HoldBackup(String id, boolean goesOn) implements OfBackups<Done> {}
+
+  /// Tells of the restore that runs or ran last; `NOT_FOUND` if there was none.
+  ///
+  /// @param without datanodes that it is not to wait for, nor for their disks
+  record Restore(List<String> without) implements OfBackups<RestoreReport> {}
+
+  /// Makes a volume of what a restore has found, of each slot the newest extent.
+  ///
+  /// @param over the uuid of a snapshot that fills the other slots, or null for zeroes
+  record Adopt(String found, String uuid, String name, @Nullable String over)
+      implements OfBackups<Done> {}
+
+  /// Deletes what a restore has found, or all that a datanode holds that has missed it.
+  record Discard(String found) implements OfBackups<Done> {}
 }

@@ -91,7 +91,8 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   /// The reply to a [Survey].
   ///
   /// @param changed the blocks that changed after `since`; null if that is not known
-  record Surveyed(Mark mark, Blocks mapped, @Nullable Blocks changed) {}
+  record Surveyed(
+      Mark mark, Blocks mapped, @Nullable Blocks changed, @Nullable ReplicaLabel label) {}
 
   /// A moment in the life of one replica.
   record Mark(long log, long tick) {}
@@ -122,7 +123,21 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
       long originGeneration,
       boolean thin,
       boolean pinned,
-      Session session) {}
+      Session session,
+      @Nullable ReplicaLabel label) {
+    /// One that leaves the label as it is.
+    public Preparation(
+        long pid,
+        long generation,
+        long base,
+        long origin,
+        long originGeneration,
+        boolean thin,
+        boolean pinned,
+        Session session) {
+      this(pid, generation, base, origin, originGeneration, thin, pinned, session, null);
+    }
+  }
 
   /// Which session a [Preparation] begins.
   enum Session {
@@ -196,7 +211,8 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   record SyncProgress(boolean done, long copiedBytes, long remainingBytes) {}
 
   /// A [Sync] of a fragment, which may have [#COMPUTED] among its sources.
-  record SyncFragment(Sync sync, Stripe stripe) implements DatanodeRequest<SyncProgress> {
+  record SyncFragment(Sync sync, Stripe stripe, @Nullable ReplicaLabel label)
+      implements DatanodeRequest<SyncProgress> {
     /// In place of an address: the blocks are computed from the rest of the stripe.
     public static final String COMPUTED = "the stripe";
   }
@@ -247,7 +263,38 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
       long provisioned,
       int heldBlocks,
       int sharedBlocks,
-      int mappedBlocks) {}
+      int mappedBlocks,
+      @Nullable ReplicaLabel label) {
+    /// Of a replica without a label.
+    public ReplicaReport(
+        long pid,
+        ReplicaState state,
+        long generation,
+        long decision,
+        boolean thin,
+        long provisioned,
+        int heldBlocks,
+        int sharedBlocks,
+        int mappedBlocks) {
+      this(
+          pid,
+          state,
+          generation,
+          decision,
+          thin,
+          provisioned,
+          heldBlocks,
+          sharedBlocks,
+          mappedBlocks,
+          null);
+    }
+  }
+
+  /// Asks for the numbers above which masters from a backup must begin.
+  record AskHighest() implements DatanodeRequest<Highest> {}
+
+  /// The highest decision and pid that a datanode knows of, be it from replicas that are gone.
+  record Highest(long decision, long pid) {}
 
   /// Asks whether a datanode is alive.
   ///

@@ -1,0 +1,93 @@
+package io.lumeo.cli.cluster;
+
+import io.lumeo.cli.Printer;
+import io.lumeo.cli.Printer.Column;
+import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+
+/// A restore of the masters in words.
+final class RestoreText {
+  private static final List<Column<RestoreReport.Changed>> VOLUMES =
+      List.of(
+          Column.text("VOLUME", RestoreReport.Changed::name),
+          Column.number("NEWER EXTENTS", RestoreReport.Changed::newerExtents),
+          Column.number("MISSING EXTENTS", RestoreReport.Changed::missingExtents));
+
+  private static final List<Column<RestoreReport.Found>> FOUND =
+      List.of(
+          Column.text("FOUND", RestoreReport.Found::id),
+          Column.number("SIZE", found -> Words.bytes(found.sizeBytes())),
+          Column.number("HOLDS", found -> Words.roughBytes(found.mappedBytes())),
+          Column.text("IS", RestoreText::meaning));
+
+  private RestoreText() {}
+
+  /// What is left, or empty once it has ended.
+  static Optional<String> left(RestoreReport report) {
+    if (report.finishedAt() != null) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        report.waitsFor().isEmpty()
+            ? "%d datanodes have told what they hold".formatted(report.heard().size())
+            : "waiting: " + String.join("; ", report.waitsFor()));
+  }
+
+  static void print(RestoreReport report, Printer printer) {
+    var finishedAt = report.finishedAt();
+    if (finishedAt == null) {
+      printer.line(left(report).orElseThrow());
+      return;
+    }
+    printer.line("the masters were restored at " + finishedAt.truncatedTo(ChronoUnit.SECONDS));
+    if (!report.volumes().isEmpty()) {
+      printer.table(report.volumes(), VOLUMES);
+    }
+    if (report.volumes().stream().anyMatch(volume -> volume.missingExtents() > 0)) {
+      printer.line(
+          "what misses extents was deleted or rolled back since the backup, or has lost its datanodes");
+    }
+    report.missingFiles().forEach(path -> printer.line("missing file: " + Words.printable(path)));
+    if (!report.found().isEmpty()) {
+      printer.table(report.found(), FOUND);
+      printer.line("what was found is kept until 'lumeo cluster adopt' or 'lumeo cluster discard'");
+    }
+    for (var node : report.latecomers()) {
+      printer.line(
+          "%s has missed the restore and is kept out; restore again, or 'lumeo cluster discard' it"
+              .formatted(node));
+    }
+  }
+
+  /// What is lost if this is discarded.
+  ///
+  /// @throws StorageFailure.NotFound if the report does not list it
+  static String loss(RestoreReport report, String id) throws StorageFailure {
+    if (report.latecomers().contains(id)) {
+      return "all replicas on %s are deleted, also those that are newer than the cluster's"
+          .formatted(id);
+    }
+    return report.found().stream()
+        .filter(found -> found.id().equals(id))
+        .map(found ->
+            "%s of %s are deleted".formatted(Words.roughBytes(found.mappedBytes()), meaning(found)))
+        .findAny()
+        .orElseThrow(() ->
+            new StorageFailure.NotFound(
+                "nothing was found that is called %s; 'lumeo cluster restore' lists what was"
+                    .formatted(id)));
+  }
+
+  private static String meaning(RestoreReport.Found found) {
+    return switch (found.kind()) {
+      case NEW_VOLUME -> "a volume, or files, made after the backup";
+      case FRAGMENTS -> "fragments of files coded after the backup";
+      case EARLIER_CONTENT -> "earlier content of " + found.volume();
+      case ROLLED_BACK -> "what was written to %s after a rollback".formatted(found.volume());
+    };
+  }
+}

@@ -1,0 +1,215 @@
+package io.lumeo.cluster.backup;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.storage.DurableFiles;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.Sha256;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.lang.System.Logger.Level;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/// Takes a [DataBackup]: has the masters freeze all volumes at one instant, and copies one replica
+/// of each extent. What the backup before it has already becomes a hard link.
+public final class DataBackupWriter {
+  private static final System.Logger LOG = System.getLogger(DataBackupWriter.class.getName());
+
+  /// Where a backup grows. What an interrupted one has left there is deleted.
+  private static final String UNFINISHED = "unfinished";
+
+  private static final Duration RENEWAL = Duration.ofSeconds(10);
+
+  private final AdminClient admin;
+  private final BackupNames names;
+  private final Path draft;
+  private final String id = UUID.randomUUID().toString();
+  private final TreeMap<Long, SavedExtent> extents = new TreeMap<>();
+  private final SortedMap<String, String> sums = new TreeMap<>();
+  private List<ClusterStatus.Datanode> datanodes = List.of();
+  private long renewedNanos;
+  private int linkedExtents;
+  private long copiedBytes;
+
+  private DataBackupWriter(AdminClient admin, Path folder) {
+    this.admin = admin;
+    this.names = BackupNames.ofData(folder);
+    this.draft = folder.resolve(UNFINISHED);
+  }
+
+  /// Takes one into `folder`, readable by its owner alone. It appears whole and durable, or not at
+  /// all.
+  ///
+  /// @throws ClusterException `REFUSED` while another is taken, `BUSY` if a volume cannot be
+  ///   flushed
+  /// @throws StorageException.Failed if no datanode can give an extent
+  public static BackupSummary take(AdminClient admin, Path folder, Progress progress)
+      throws IOException {
+    return new DataBackupWriter(admin, folder).run(progress);
+  }
+
+  /// The masters allow one at a time, which also keeps two out of the draft.
+  private BackupSummary run(Progress progress) throws IOException {
+    Folders.makePrivate(names.folder());
+    try (var trusted = TrustedFolder.open(names.folder())) {
+      trusted.requireOwn();
+    }
+    try (var _ = (Closeable) () -> admin.call(new AdminRequest.HoldBackup(id, false))) {
+      var saved = SavedMetadata.fetch(admin, id, true);
+      try (var _ = (Closeable) () -> Folders.delete(draft)) {
+        Folders.delete(draft);
+        Folders.makePrivate(draft);
+        Files.createDirectory(draft.resolve(SavedExtent.FOLDER));
+        saveExtents(saved, progress);
+        return finish(saved);
+      }
+    }
+  }
+
+  private void saveExtents(SavedMetadata saved, Progress progress) throws IOException {
+    var previous = previous(saved.description().cluster());
+    var all = saved.state().writtenExtents();
+    renew();
+    for (var extent : all) {
+      progress.report("back up the extents", extents.size(), all.size());
+      if (progress.isCancelled()) {
+        throw new InterruptedIOException();
+      }
+      if (System.nanoTime() - renewedNanos > RENEWAL.toNanos()) {
+        renew();
+      }
+      if (previous == null || !link(previous, extent)) {
+        download(extent, savedAncestor(saved.state(), extent));
+      }
+    }
+  }
+
+  private @Nullable DataBackup previous(String cluster) throws IOException {
+    for (var folder : names.latestFirst()) {
+      try {
+        if (SavedMetadata.describe(folder.resolve(SavedMetadata.FOLDER))
+            .cluster()
+            .equals(cluster)) {
+          return DataBackup.open(folder);
+        }
+      } catch (IOException e) {
+        LOG.log(Level.WARNING, "{0} is not built upon: {1}", folder, e.getMessage());
+      }
+    }
+    return null;
+  }
+
+  private void renew() throws IOException {
+    admin.call(new AdminRequest.HoldBackup(id, true));
+    renewedNanos = System.nanoTime();
+    datanodes = admin.call(new AdminRequest.Status(false)).datanodes();
+  }
+
+  /// The file is read first, or damage would pass from backup to backup.
+  private boolean link(DataBackup previous, Extent extent) throws IOException {
+    var before =
+        previous
+            .extent(extent.pid())
+            .filter(it -> it.generation() == extent.generation())
+            .filter(it -> previous.parent(it).stream().allMatch(this::isSaved))
+            .orElse(null);
+    var sum = before == null ? Optional.<String>empty() : previous.provenSum(before.file());
+    if (before == null || sum.isEmpty()) {
+      return false;
+    }
+    Files.createLink(draft.resolve(before.file()), previous.folder().resolve(before.file()));
+    add(before, sum.get());
+    linkedExtents++;
+    return true;
+  }
+
+  private boolean isSaved(SavedExtent extent) {
+    var saved = extents.get(extent.pid());
+    return saved != null && saved.generation() == extent.generation();
+  }
+
+  private @Nullable SavedExtent savedAncestor(ClusterState state, Extent extent) {
+    var ancestor = state.parent(extent.pid());
+    while (ancestor.isPresent() && !extents.containsKey(ancestor.get().pid())) {
+      ancestor = state.parent(ancestor.get().pid());
+    }
+    return ancestor.map(it -> extents.get(it.pid())).orElse(null);
+  }
+
+  /// Repair may have moved it since, so after its datanodes all others are asked. One that is
+  /// behind refuses.
+  private void download(Extent extent, @Nullable SavedExtent parent) throws IOException {
+    var sources =
+        datanodes.stream()
+            .filter(ClusterStatus.Datanode::up)
+            .map(ClusterStatus.Datanode::status)
+            .sorted(Comparator.comparing(node -> !extent.current().contains(node.node())))
+            .toList();
+    var reasons = new ArrayList<String>();
+    for (var source : sources) {
+      try {
+        var written = new ExtentDownload(admin, source.address(), extent).into(draft, parent);
+        add(written.extent(), written.sha256());
+        copiedBytes += written.sizeBytes();
+        return;
+      } catch (ClusterException e) {
+        reasons.add(source.node() + ": " + e.getMessage());
+        renew();
+      }
+    }
+    throw new StorageException.Failed(
+        "no backup was taken, as extent %d cannot be read (%s); see 'lumeo cluster status'"
+            .formatted(extent.pid(), reasons.isEmpty() ? "no datanode is up" : reasons.getFirst()));
+  }
+
+  private void add(SavedExtent extent, String sha256) {
+    extents.put(extent.pid(), extent);
+    sums.put(extent.file(), sha256);
+  }
+
+  private BackupSummary finish(SavedMetadata saved) throws IOException {
+    saved.writeInto(draft);
+    saved.files().forEach((name, bytes) -> sums.put(name, Sha256.hex(bytes)));
+    var manifest = Json.write(Records.toTree(List.copyOf(extents.values())));
+    DurableFiles.write(draft.resolve(DataBackup.MANIFEST), manifest);
+    sums.put(DataBackup.MANIFEST, Sha256.hex(manifest));
+    var lines = new StringBuilder();
+    sums.forEach((name, sum) -> lines.append(sum).append("  ").append(name).append('\n'));
+    DurableFiles.write(
+        draft.resolve(DataBackup.SUMS), lines.toString().getBytes(StandardCharsets.US_ASCII));
+    try (var links = FileChannel.open(draft.resolve(SavedExtent.FOLDER))) {
+      links.force(true);
+    }
+    var takenAt = saved.description().takenAt();
+    var folder = names.next(takenAt);
+    DurableFiles.rename(draft, folder);
+    return new BackupSummary(
+        folder.toString(),
+        takenAt,
+        saved.state().volumeCount(),
+        extents.size() - linkedExtents,
+        linkedExtents,
+        copiedBytes);
+  }
+}

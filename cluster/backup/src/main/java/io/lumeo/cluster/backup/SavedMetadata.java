@@ -1,0 +1,128 @@
+package io.lumeo.cluster.backup;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.storage.DurableFiles;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// The masters' state at one moment, and the folder `restore` in which a backup has it. Immutable.
+public final class SavedMetadata {
+  /// The folder, in a backup and in the `data_dir` of a master.
+  public static final String FOLDER = "restore";
+
+  /// The file in it with the state, which has checksums of its own.
+  public static final String STATE = "state";
+
+  /// The file in it with the [Description].
+  static final String DESCRIPTION = "backup.json";
+
+  /// Long enough for all volumes to be drained.
+  private static final Duration ATTEMPT = Duration.ofSeconds(30);
+
+  /// What an operator may read, and edit if the masters are to begin as other members.
+  ///
+  /// @param cluster its uuid
+  public record Description(String cluster, Instant takenAt, List<ReplicatedLog.Member> masters) {}
+
+  private final Description description;
+  private final byte[] image;
+  private final ClusterState state = new ClusterState(Geometry.STANDARD);
+
+  private SavedMetadata(Description description, byte[] image, Object source) throws IOException {
+    this.description = description;
+    this.image = image;
+    try {
+      state.load(new ByteArrayInputStream(image));
+    } catch (ClusterException e) {
+      throw e.code() == ClusterException.Code.DAMAGED
+          ? new StorageException.Damaged("%s is damaged; use another backup".formatted(source), e)
+          : new StorageException.Unsupported("%s: %s".formatted(source, e.getMessage()));
+    }
+  }
+
+  /// Reads and proves the [#FOLDER] of a backup.
+  ///
+  /// @param stateName what its [#STATE] is called now
+  /// @throws StorageException.Damaged if the state fails its checksums
+  public static SavedMetadata read(Path folder, String stateName) throws IOException {
+    var file = folder.resolve(stateName);
+    return new SavedMetadata(describe(folder), Files.readAllBytes(file), file);
+  }
+
+  static Description describe(Path folder) throws IOException {
+    var file = folder.resolve(DESCRIPTION);
+    return Records.fromTree(
+        Json.read(file.toString(), Files.readAllBytes(file)), Description.class);
+  }
+
+  /// Asks the leader; see [AdminRequest.Backup].
+  static SavedMetadata fetch(AdminClient admin, String id, boolean freeze) throws IOException {
+    var status = admin.call(new AdminRequest.Status(false));
+    var description =
+        new Description(
+            status.uuid(),
+            Instant.now().truncatedTo(ChronoUnit.SECONDS),
+            status.masters().members());
+    var image = new ByteArrayOutputStream();
+    AdminRequest.BackupPart part;
+    do {
+      var request = new AdminRequest.Backup(id, freeze, image.size());
+      part = admin.call(request, ATTEMPT, ATTEMPT.multipliedBy(2));
+      image.writeBytes(part.bytes().toArray(ValueLayout.JAVA_BYTE));
+    } while (image.size() < part.totalBytes());
+    return new SavedMetadata(description, image.toByteArray(), "what the leader has sent");
+  }
+
+  public Description description() {
+    return description;
+  }
+
+  /// As [ClusterState#save] wrote it.
+  public byte[] image() {
+    return image.clone();
+  }
+
+  /// For queries only, by one thread at a time.
+  public ClusterState state() {
+    return state;
+  }
+
+  /// Writes the [#FOLDER] into `parent`, durably.
+  public void writeInto(Path parent) throws IOException {
+    Files.createDirectories(parent.resolve(FOLDER));
+    for (var file : files().entrySet()) {
+      DurableFiles.write(parent.resolve(file.getKey()), file.getValue());
+    }
+  }
+
+  /// By their paths in a backup.
+  SortedMap<String, byte[]> files() {
+    var json = Json.pretty(Records.toTree(description)) + "\n";
+    return new TreeMap<>(
+        Map.of(
+            FOLDER + "/" + DESCRIPTION,
+            json.getBytes(StandardCharsets.UTF_8),
+            FOLDER + "/" + STATE,
+            image));
+  }
+}

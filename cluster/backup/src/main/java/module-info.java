@@ -1,0 +1,11 @@
+import org.jspecify.annotations.NullMarked;
+
+/// Takes backups of a cluster that runs, and reads them.
+@NullMarked
+module io.lumeo.cluster.backup {
+  requires transitive io.lumeo.cluster.metadata;
+  requires transitive io.lumeo.cluster.network;
+  requires static transitive org.jspecify;
+
+  exports io.lumeo.cluster.backup;
+}

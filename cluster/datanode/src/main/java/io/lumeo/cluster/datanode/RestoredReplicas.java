@@ -1,0 +1,100 @@
+package io.lumeo.cluster.datanode;
+
+import io.lumeo.cluster.protocol.ReplicaLabel;
+import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.store.ExtentStore;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Puts replicas from a backup on the disks of a datanode that does not run. For use by one thread.
+public final class RestoredReplicas {
+  /// Writes the blocks of a replica.
+  public interface Content {
+    /// Writes them.
+    ///
+    /// @param besideParent whether it has begun with the content of its parent; else it is empty
+    void writeTo(ExtentStore store, boolean besideParent) throws IOException;
+  }
+
+  /// A replica to be made.
+  ///
+  /// @param parent 0, or an extent with which it may share blocks
+  public record Wanted(
+      long pid,
+      long generation,
+      long parent,
+      long parentGeneration,
+      @Nullable ReplicaLabel label) {}
+
+  private record Found(ExtentStore store, ReplicaHeader header) {}
+
+  private final List<ExtentStore> stores;
+  private final Map<Long, Found> replicas = new HashMap<>();
+
+  /// Reads what the disks hold.
+  public RestoredReplicas(List<ExtentStore> stores) throws IOException {
+    this.stores = List.copyOf(stores);
+    for (var store : stores) {
+      for (var entry : store.headers().entrySet()) {
+        replicas.put(
+            entry.getKey(),
+            new Found(store, ReplicaHeader.decode(entry.getKey(), entry.getValue())));
+      }
+    }
+  }
+
+  /// Makes a replica durably, unless a complete one of this or a later generation is here. It
+  /// counts as complete only when all of it is on the disk.
+  ///
+  /// @return whether it was made
+  public boolean restore(Wanted wanted, Content content) throws IOException {
+    long pid = wanted.pid();
+    var old = replicas.get(pid);
+    if (old != null) {
+      if (old.header().isComplete() && old.header().generation() >= wanted.generation()) {
+        return false;
+      }
+      old.store().delete(pid);
+      old.store().flush();
+    }
+    var parent = parent(wanted);
+    var store = parent == null ? emptiest() : parent.store();
+    var lineage =
+        parent == null
+            ? new ReplicaHeader.Lineage(pid, 0, 0)
+            : new ReplicaHeader.Lineage(parent.header().lineage().family(), wanted.parent(), 0);
+    var unfinished = ReplicaHeader.unfinished(true, false).withLineage(lineage);
+    store.create(pid, lineage.parent(), unfinished.encode());
+    content.writeTo(store, parent != null);
+    store.flush();
+    var header =
+        unfinished
+            .withState(ReplicaState.COMPLETE)
+            .withGeneration(wanted.generation())
+            .withDecision(wanted.generation(), ReplicaHeader.NO_ROUND)
+            .withLabel(wanted.label());
+    store.setHeader(pid, header.encode());
+    store.flush();
+    replicas.put(pid, new Found(store, header));
+    return true;
+  }
+
+  private @Nullable Found parent(Wanted wanted) {
+    var parent = replicas.get(wanted.parent());
+    return parent != null
+            && parent.header().state() == ReplicaState.COMPLETE
+            && parent.header().generation() == wanted.parentGeneration()
+        ? parent
+        : null;
+  }
+
+  private ExtentStore emptiest() {
+    return Collections.max(
+        stores, Comparator.comparingLong(store -> store.capacityBytes() - store.usedBytes()));
+  }
+}

@@ -1,0 +1,15 @@
+package io.lumeo.cluster.master;
+
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Request;
+import java.util.concurrent.CompletableFuture;
+
+/// What a master does during one [Term]: it leads, or first restores the state from a backup.
+sealed interface Office permits Leader, Restoration {
+  Term term();
+
+  CompletableFuture<? extends Record> handle(Peer from, Request<?> request);
+
+  /// See [Master.Metrics].
+  double heartbeatFailureRatio();
+}

@@ -1,0 +1,146 @@
+package io.lumeo.cluster.node;
+
+import static java.util.Objects.requireNonNull;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.backup.DataBackup;
+import io.lumeo.cluster.backup.Folders;
+import io.lumeo.cluster.backup.SavedMetadata;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.RetryWindow;
+import io.lumeo.storage.Units;
+import io.lumeo.storage.Words;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Shows that a backup of the data can be restored: makes a second cluster of it in this process, a
+/// master, a datanode and a gateway, and compares all that it holds with the backup.
+///
+/// It cannot talk to the first cluster. It has an authority of its own, so each refuses the other's
+/// certificates; it listens on loopback; and the restore forgets the datanodes that it has not
+// heard.
+
+public final class Drill {
+  /// Only a hang exceeds it.
+  private static final Duration PATIENCE = Duration.ofMinutes(30);
+
+  private static final Duration PAUSE = Duration.ofMillis(200);
+  private static final String DATANODE = "datanode-1";
+
+  /// Something that was done and found right.
+  public record Step(String what, Duration took) {}
+
+  private final DataBackup backup;
+  private final SavedMetadata saved;
+  private final LocalCluster layout;
+  private final Consumer<Step> steps;
+  private final Progress progress;
+  private final AtomicReference<@Nullable Throwable> fatal = new AtomicReference<>();
+  private long stepNanos = System.nanoTime();
+
+  private Drill(DataBackup backup, Path folder, Consumer<Step> steps, Progress progress)
+      throws IOException {
+    this.backup = backup;
+    this.steps = steps;
+    this.progress = progress;
+    saved = backup.metadata();
+    layout =
+        LocalCluster.create(
+            new ClusterFolder(folder),
+            new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback()));
+  }
+
+  /// Runs one, and leaves nothing behind unless the process is killed.
+  ///
+  /// @param scratch a folder with room for one replica of everything
+  /// @param steps is told of each as it ends
+  /// @throws StorageException.Damaged if the backup is, or the cluster differs from it
+  public static void run(DataBackup backup, Path scratch, Consumer<Step> steps, Progress progress)
+      throws IOException {
+    var folder = Files.createTempDirectory(scratch, "drill");
+    try (var _ = (Closeable) () -> Folders.delete(folder)) {
+      new Drill(backup, folder, steps, progress).run();
+    }
+  }
+
+  /// The replicas are compared before there is a master, which goes on to expire and collect.
+  private void run() throws IOException {
+    var restored = DatanodeRestore.restore(backup, roomyDatanode(), backup.extents(), progress);
+    done(
+        "proved the checksums and restored %d extents of %s"
+            .formatted(restored.restored(), Words.roughBytes(backup.sizeBytes())));
+    try (var admin = AdminClient.open(layout.folder().credentials());
+        var _ = start(DATANODE)) {
+      var checks = new DrillChecks(backup, saved.state(), admin, progress);
+      checks.compareReplicas(layout.node(DATANODE).endpoint());
+      done("compared every block on the datanode with the backup");
+      saved.writeInto(layout.node("master-1").dataFolder());
+      try (var _ = start("master-1")) {
+        checks.requireNothingAmiss(restoreMaster(admin));
+        done("restored the master from the state of " + saved.description().takenAt());
+        done("read %d files and proved their checksums".formatted(checks.verifyFiles()));
+        try (var _ = start("gateway-1")) {
+          int count = checks.readVolumes(requireNonNull(layout.nbdSockets().get("gateway-1")));
+          done(
+              "compared the tables of %d volumes and snapshots, and read from each by NBD"
+                  .formatted(count));
+        }
+      }
+    }
+    requireNoFatalFailure();
+  }
+
+  /// A store keeps the larger capacity.
+  private NodeConfiguration roomyDatanode() throws IOException {
+    var node = layout.node(DATANODE);
+    var role = (NodeConfiguration.DatanodeRole) node.role();
+    var disk = role.disks().getFirst();
+    var roomy = Records.with(disk, "capacityBytes", disk.capacityBytes() + 2 * backup.sizeBytes());
+    return Records.with(node, "role", Records.with(role, "disks", List.of(roomy)));
+  }
+
+  private RestoreReport restoreMaster(AdminClient admin) throws IOException {
+    var others = saved.state().nodes().stream().map(node -> node.id()).toList();
+    var retries = new RetryWindow(PATIENCE, PAUSE);
+    var without = List.<String>of();
+    do {
+      requireNoFatalFailure();
+      var report = admin.call(new AdminRequest.Restore(without), Duration.ofSeconds(15), PATIENCE);
+      if (report.finishedAt() != null) {
+        return report;
+      }
+      without = report.heard().contains(DATANODE) ? others : without;
+    } while (retries.goesOn());
+    throw new StorageException.Failed(
+        "the master of the drill was not restored in " + Units.text(PATIENCE));
+  }
+
+  private Node start(String name) throws IOException {
+    return Node.start(layout.node(name), fatal::set);
+  }
+
+  private void requireNoFatalFailure() throws StorageException {
+    var failure = fatal.get();
+    if (failure != null) {
+      throw new StorageException.Failed(
+          "a node of the drill has failed: " + failure.getMessage(), failure);
+    }
+  }
+
+  private void done(String what) {
+    long now = System.nanoTime();
+    steps.accept(new Step(what, Duration.ofNanos(now - stepNanos)));
+    stepNanos = now;
+  }
+}

@@ -1,0 +1,151 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.backup.DataBackup;
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.cluster.protocol.Segment;
+import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.nbd.NbdClient;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.Sha256;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.foreign.MemorySegment;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// Holds the cluster of a [Drill] against its backup. Each check fails with
+/// [StorageException.Damaged] at the first difference.
+record DrillChecks(DataBackup backup, ClusterState saved, AdminClient admin, Progress progress) {
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final int PAGE = 1000;
+
+  /// The datanode proves its own checksums as it reads, and sends a block only if it differs.
+  void compareReplicas(String address) throws IOException {
+    var extents = backup.extents();
+    int done = 0;
+    for (var extent : extents) {
+      progress.report("compare the extents", done++, extents.size());
+      var request =
+          new DatanodeRequest.Allocation(extent.pid(), extent.generation(), DatanodeRequest.CLOSED);
+      var surplus = admin.call(address, request, TIMEOUT).toBitSet();
+      backup.readAll(
+          extent,
+          (block, bytes) -> {
+            var fetch =
+                new DatanodeRequest.Fetch(
+                    extent.pid(), extent.generation(), block, Sha256.hex(bytes));
+            require(
+                admin.call(address, fetch, TIMEOUT).bytes().byteSize() == 0,
+                "block %d of extent %d differs".formatted(block, extent.pid()));
+            surplus.clear(block);
+          });
+      require(surplus.isEmpty(), "extent %d has data where it had none".formatted(extent.pid()));
+    }
+  }
+
+  void requireNothingAmiss(RestoreReport report) throws StorageException {
+    require(report.volumes().isEmpty(), "volumes differ from the state: " + report.volumes());
+    require(report.missingFiles().isEmpty(), "files are missing: " + report.missingFiles());
+    require(report.found().isEmpty(), "extents belong to no volume: " + report.found());
+  }
+
+  /// Reading proves the checksums that were taken at the upload. Gives their number.
+  long verifyFiles() throws IOException {
+    long count = 0;
+    try (var files = ClusterFiles.open(admin)) {
+      long total = files.totals().files();
+      var query = FileQuery.of(FileQuery.Scope.CURRENT, "", "");
+      while (query != null) {
+        var page = files.list(query);
+        for (var file : page.files()) {
+          progress.report("read the files", count++, total);
+          try (var in = files.read(file, 0, file.sizeBytes())) {
+            in.transferTo(OutputStream.nullOutputStream());
+          }
+        }
+        query = page.next();
+      }
+    }
+    return count;
+  }
+
+  /// Gives their number.
+  int readVolumes(Path socket) throws IOException {
+    var volumes =
+        saved.volumes(null, Integer.MAX_VALUE).stream()
+            .filter(volume -> !Segment.isHidden(volume.uuid()))
+            .toList();
+    int done = 0;
+    for (var volume : volumes) {
+      progress.report("read the volumes", done++, volumes.size());
+      var slots = saved.slots(volume.uuid(), 0, Integer.MAX_VALUE);
+      compareTable(volume, slots);
+      if (!volume.trashed()) {
+        try (var device = NbdClient.connect(UnixDomainSocketAddress.of(socket), volume.name())) {
+          require(device.sizeBytes() == volume.sizeBytes(), volume.name() + " has another size");
+          compareFirstExtent(volume, slots, device);
+        }
+      }
+    }
+    return volumes.size();
+  }
+
+  private void compareTable(VolumeInfo volume, List<Slot> slots) throws IOException {
+    for (int first = 0; first < slots.size(); first += PAGE) {
+      var page = admin.call(new AdminRequest.ListExtents(volume.uuid(), first, PAGE)).extents();
+      require(
+          pids(page.stream().map(AdminRequest.ExtentInfo::slot))
+              .equals(pids(slots.stream().skip(first).limit(PAGE))),
+          "the table of %s differs".formatted(volume.name()));
+    }
+  }
+
+  /// The first that was written, as a client gets it.
+  private void compareFirstExtent(VolumeInfo volume, List<Slot> slots, BlockDevice device)
+      throws IOException {
+    var slot = slots.stream().filter(it -> it.generation() > 0).findFirst().orElse(null);
+    if (slot == null) {
+      return;
+    }
+    var geometry = saved.geometry();
+    backup.readOwn(
+        backup.extent(slot.pid()).orElseThrow(),
+        (block, bytes) -> {
+          long offset =
+              slot.index() * geometry.extentBytes() + (long) block * geometry.blockBytes();
+          int length = Math.clamp(volume.sizeBytes() - offset, 0, bytes.length);
+          if (length > 0) {
+            var read = new byte[length];
+            device.read(offset, MemorySegment.ofArray(read));
+            require(
+                Arrays.equals(read, 0, length, bytes, 0, length),
+                "%s differs at byte %d".formatted(volume.name(), offset));
+          }
+        });
+  }
+
+  private static List<Long> pids(Stream<Slot> slots) {
+    return slots.map(Slot::pid).toList();
+  }
+
+  private void require(boolean holds, String otherwise) throws StorageException {
+    if (!holds) {
+      throw new StorageException.Damaged(
+          "the cluster that was restored from %s is not right: %s; take a new backup, and drill again"
+              .formatted(backup.folder(), otherwise));
+    }
+  }
+}

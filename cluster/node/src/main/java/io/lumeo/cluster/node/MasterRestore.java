@@ -1,0 +1,104 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.backup.SavedMetadata;
+import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.master.MetadataBackup;
+import io.lumeo.cluster.network.Consensus;
+import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.storage.DurableFiles;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/// Finds a backup that was unpacked in a master's `data_dir`, and begins a new Raft log for it.
+///
+/// A backup begins a log only once: a master that later loses its log must not take itself for a
+/// founding member again. So the state is renamed when the log is begun, and deleted when the
+/// masters are restored.
+record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
+  private static final System.Logger LOG = System.getLogger(MasterRestore.class.getName());
+  private static final String BEGUN = SavedMetadata.STATE + ".begun";
+  private static final Duration LOOK_AGAIN = Duration.ofSeconds(1);
+
+  /// To be called before the log is opened.
+  ///
+  /// @return empty if there is nothing to restore
+  Optional<MetadataBackup> begin(Consensus consensus) throws IOException {
+    var unpacked = folder().resolve(SavedMetadata.STATE);
+    boolean isNew = Files.exists(unpacked);
+    if (!isNew && Files.notExists(folder().resolve(BEGUN))) {
+      return Optional.empty();
+    }
+    var saved = SavedMetadata.read(folder(), isNew ? SavedMetadata.STATE : BEGUN);
+    if (isNew) {
+      beginLog(consensus, saved.description());
+      DurableFiles.rename(unpacked, folder().resolve(BEGUN));
+    }
+    LOG.log(Level.WARNING, "restoring from the backup of {0}", saved.description().takenAt());
+    var revoked = isOfThisCluster(saved.description()) ? credentials.revocations() : null;
+    return Optional.of(new MetadataBackup(Geometry.STANDARD, saved.image(), revoked));
+  }
+
+  /// Deletes the backup once the state has come from it. For use on the loop.
+  void tidyWhenRestored(EventLoop loop, MasterStateMachine machine) {
+    if (machine.state().isBlank()) {
+      loop.schedule(LOOK_AGAIN, () -> tidyWhenRestored(loop, machine));
+    } else if (machine.state().isRestored()) {
+      loop.when(
+          loop.blocking(() -> Files.deleteIfExists(folder().resolve(BEGUN))),
+          _ -> {},
+          failure ->
+              LOG.log(Level.WARNING, "the backup is not deleted: {0}", failure.getMessage()));
+    } else {
+      LOG.log(
+          Level.ERROR,
+          "the backup in {0} is not used, as other masters have gone on without it; stop all, empty each one and unpack it there",
+          folder());
+    }
+  }
+
+  /// After `lumeo cluster init` the folder names the first members already.
+  private void beginLog(Consensus consensus, SavedMetadata.Description backup) throws IOException {
+    var raft = configuration.raftFolder();
+    Files.createDirectories(raft);
+    List<Path> entries;
+    try (var listed = Files.list(raft)) {
+      entries = listed.toList();
+    }
+    if (entries.stream().anyMatch(Files::isDirectory)) {
+      throw new StorageException.InvalidArgument(
+          "%s has a backup to restore, and a state of its own; to restore, move %s away on every master, else delete %s"
+              .formatted(configuration.id(), raft, folder()));
+    }
+    if (!entries.isEmpty()) {
+      return;
+    }
+    if (!isOfThisCluster(backup)) {
+      throw new StorageException.InvalidArgument(
+          "the backup in %s is of the cluster %s, and %s is of %s; unpack one of this cluster"
+              .formatted(
+                  folder(), backup.cluster(), configuration.id(), credentials.clusterUuid()));
+    }
+    if (backup.masters().stream().noneMatch(member -> member.node().equals(configuration.id()))) {
+      throw new StorageException.InvalidArgument(
+          "%s was no master when the backup was taken; delete %s, and it joins the others when they are restored"
+              .formatted(configuration.id(), folder()));
+    }
+    consensus.bootstrap(raft, backup.masters());
+  }
+
+  private boolean isOfThisCluster(SavedMetadata.Description backup) {
+    return backup.cluster().equals(credentials.clusterUuid());
+  }
+
+  private Path folder() {
+    return configuration.dataFolder().resolve(SavedMetadata.FOLDER);
+  }
+}

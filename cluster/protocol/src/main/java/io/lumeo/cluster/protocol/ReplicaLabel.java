@@ -1,0 +1,21 @@
+package io.lumeo.cluster.protocol;
+
+import io.lumeo.storage.Sha256;
+
+/// For whom a replica was last opened. A datanode only keeps it; masters that are restored from a
+/// backup learn from it where an extent belongs that was made since.
+///
+/// @param volume the [#key] of the volume
+/// @param branch the decision that last rolled the volume back, or 0; or [#FRAGMENT]
+/// @param slot its place in the volume's table
+/// @param sizeBytes of the volume
+public record ReplicaLabel(long volume, long branch, int slot, long sizeBytes) {
+  /// The branch of a fragment. Its slot is its number, and the size is what was coded of the
+  /// volume.
+  public static final long FRAGMENT = -1;
+
+  /// Stands for a uuid, for which a replica's header has no room: 52 bits of its SHA-256.
+  public static long key(String uuid) {
+    return Long.parseLong(Sha256.hex(uuid).substring(0, 13), 16);
+  }
+}

@@ -1,0 +1,20 @@
+#!/usr/bin/env bash
+# Saves all volumes and files of a LumeoFS cluster, of one instant, as the folder
+# data_backup_DATE_TIME, and prints its path. What has not changed is a hard link to the backup
+# before. Older backups are deleted only after a new one is there.
+#
+#   LUMEO_DIR       the folder with an administrator's credentials (default: /var/lib/lumeofs/cluster)
+#   BACKUP_DIR      the backups go into its folder data (default: /backup/lumeofs)
+#   RETENTION_DAYS  how long they are kept (default: 30)
+set -euo pipefail
+export LUMEO_DIR=${LUMEO_DIR:-/var/lib/lumeofs/cluster}
+folder=${BACKUP_DIR:-/backup/lumeofs}/data
+days=${RETENTION_DAYS:-30}
+
+if [[ $# -gt 0 || ! $days =~ ^[1-9][0-9]*$ ]]; then
+  echo "backup_data.sh takes no arguments, and a RETENTION_DAYS from 1 on; its head has the variables" >&2
+  exit 2
+fi
+backup=$(lumeo cluster backup --data "$folder")
+find -H "$folder" -mindepth 1 -maxdepth 1 -name 'data_backup_*' -mmin "+$((days * 24 * 60))" -exec rm -r -- {} +
+echo "$backup"

@@ -1,0 +1,21 @@
+#!/usr/bin/env bash
+# Saves the state of a LumeoFS cluster's masters as metadata_backup_DATE_TIME.tar.gz, and prints its
+# path. Older archives are deleted only after a new one is there.
+#
+#   LUMEO_DIR       the folder with an administrator's credentials (default: /var/lib/lumeofs/cluster)
+#   BACKUP_DIR      the archives go into its folder metadata (default: /backup/lumeofs)
+#   RETENTION_DAYS  how long they are kept there (default: 30)
+#   S3_URL          if set, s3://BUCKET/FOLDER to which s3cmd copies the new one
+set -euo pipefail
+export LUMEO_DIR=${LUMEO_DIR:-/var/lib/lumeofs/cluster}
+folder=${BACKUP_DIR:-/backup/lumeofs}/metadata
+days=${RETENTION_DAYS:-30}
+
+if [[ $# -gt 0 || ! $days =~ ^[1-9][0-9]*$ ]]; then
+  echo "backup_metadata.sh takes no arguments, and a RETENTION_DAYS from 1 on; its head has the variables" >&2
+  exit 2
+fi
+archive=$(lumeo cluster backup "$folder")
+[ -z "${S3_URL:-}" ] || s3cmd --quiet put "$archive" "${S3_URL%/}/"
+find -H "$folder" -mindepth 1 -maxdepth 1 -name 'metadata_backup_*.tar.gz' -mmin "+$((days * 24 * 60))" -delete
+echo "$archive"

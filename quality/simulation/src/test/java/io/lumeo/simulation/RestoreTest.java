@@ -1,0 +1,188 @@
+package io.lumeo.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.cluster.protocol.Span;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.testing.SeededTest;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+
+/// Masters that are restored from a backup, and backups of the data.
+class RestoreTest {
+  private static final AdminRequest.Restore REPORT = new AdminRequest.Restore(List.of());
+
+  @SeededTest(seeds = 40, nightly = 2000)
+  void whatTheDatanodesKnowBetterIsFoundKeptAndTold(Random random) throws IOException {
+    RestoreHistory.run(random.nextLong());
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void nothingIsServedUntilEveryDatanodeAndDiskIsHeardOrLeftOut(Random random) throws IOException {
+    var it = new Scenario(random);
+    var backup = it.cluster.backUp("b", false);
+    it.fill(2);
+    it.cluster.kill("datanode-1");
+    it.store("datanode-2").fail();
+    it.cluster.restart("datanode-2");
+
+    it.cluster.restore(backup);
+    it.cluster.run(Scenario.seconds(30));
+
+    Scenario.assertRefused(it::status, Code.BUSY, "being restored");
+    assertThat(it.cluster.call(REPORT).waitsFor())
+        .satisfiesExactly(
+            first -> assertThat(first).startsWith("datanode datanode-1 has not told"),
+            second -> assertThat(second).startsWith("disk disk-1 of datanode datanode-2"));
+    finishWithout(it, "datanode-1", "datanode-2");
+    it.assertFilled(it.cluster.attach("gateway-2", Scenario.VOLUME), 2);
+    assertThat(it.cluster.call(REPORT).heard()).doesNotContain("datanode-1");
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aDatanodeThatHasMissedTheRestoreIsKeptOutWithItsData(Random random) throws IOException {
+    var it = new Scenario(random, SimulatedCluster.Shape.SMALL, 1, SimulatedCluster.thin(1));
+    var backup = it.cluster.backUp("b", false);
+    var late = it.holder();
+    long pid = it.extent(0).pid();
+    it.cluster.kill(late);
+    it.cluster.restore(backup);
+    finishWithout(it, late);
+
+    it.cluster.start(late);
+    it.cluster.run(Scenario.seconds(30));
+
+    var report = it.cluster.call(REPORT);
+    assertThat(report.volumes()).containsExactly(new RestoreReport.Changed(Scenario.VOLUME, 0, 1));
+    assertThat(report.latecomers()).containsExactly(late);
+    assertThat(it.status().attention()).anyMatch(line -> line.contains("has missed the restore"));
+    assertThat(it.isUp(late)).isFalse();
+    assertThat(it.store(late).holds(pid)).isTrue();
+
+    it.cluster.restore(backup);
+    finishWithout(it);
+    it.assertFilled(it.cluster.attach("gateway-2", Scenario.VOLUME), 1);
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aLatecomerJoinsOnceItsReplicasAreDiscardedAndANewDatanodeAtOnce(Random random)
+      throws IOException {
+    var it = new Scenario(random);
+    var backup = it.cluster.backUp("b", false);
+    var late = it.holder();
+    it.cluster.kill(late);
+    it.cluster.restore(backup);
+    finishWithout(it, late);
+    it.cluster.start(late);
+    it.cluster.start("datanode-5");
+    it.cluster.runUntil("the new one is up", () -> it.isUp("datanode-5"));
+    it.cluster.run(Scenario.seconds(2));
+
+    it.cluster.call(new AdminRequest.Discard(late));
+
+    assertThat(it.store(late).usedBytes()).isZero();
+    it.cluster.runUntil("the latecomer is up", () -> it.isUp(late));
+    assertThat(it.cluster.call(REPORT).latecomers()).isEmpty();
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void whatWasWrittenAfterARollbackIsNotMixedIntoTheVolume(Random random) throws IOException {
+    var it = new Scenario(random);
+    it.cluster.snapshot(Scenario.VOLUME, "ones");
+    it.fill(2);
+    it.detach();
+    it.cluster.snapshot(Scenario.VOLUME, "twos");
+    var backup = it.cluster.backUp("b", false);
+    it.cluster.submit(new VolumeChange.Rollback(Scenario.VOLUME, "ones"));
+    it.cluster.await(
+        it.cluster
+            .attach("gateway-1", Scenario.VOLUME)
+            .write(0, MemorySegment.ofArray(new byte[] {3}), true));
+
+    it.cluster.restore(backup);
+    finishWithout(it);
+
+    it.assertFilled(it.cluster.attach("gateway-2", Scenario.VOLUME), 2);
+    var found = it.cluster.call(REPORT).found().getFirst();
+    assertThat(found.kind()).isEqualTo(RestoreReport.Kind.ROLLED_BACK);
+    assertThat(found.volume()).isEqualTo(Scenario.VOLUME);
+    it.cluster.call(new AdminRequest.Adopt(found.id(), "later", "later", "ones"));
+    var later = it.cluster.attach("gateway-2", "later");
+    assertThat(it.cluster.read(later, 0, 2)).containsExactly(3, 1);
+    assertThat(it.cluster.read(later, it.extentBytes, 1)).containsExactly(1);
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aDataBackupKeepsItsExtentsAsTheyWereUntilItsTakerFallsSilent(Random random)
+      throws IOException {
+    var it = new Scenario(random);
+    var _ = it.cluster.backUp("b", true);
+    var frozen = it.extent(0);
+    var store = it.store(it.holder());
+
+    it.fill(2);
+    it.cluster.restart(it.cluster.leader());
+    it.cluster.run(Scenario.seconds(60));
+
+    assertThat(it.extent(0).pid()).isNotEqualTo(frozen.pid());
+    assertThat(store.durableByte(frozen.pid(), 0)).hasValue(1);
+    Scenario.assertRefused(() -> it.cluster.backUp("other", true), Code.REFUSED, "another backup");
+    it.cluster.runUntil("it is garbage", () -> !store.holds(frozen.pid()));
+    Scenario.assertRefused(
+        () -> it.cluster.call(new AdminRequest.HoldBackup("b", true)), Code.STALE, "given");
+  }
+
+  @SeededTest(seeds = 6, nightly = 200)
+  void filesThatWereCodedSinceAreReadFromTheirFragments(Random random) throws IOException {
+    var it = new CodedFiles(random, 6, 3, 2);
+    long id = it.upload(Span.maxBytes(CodedFiles.GEOMETRY));
+    if (random.nextBoolean()) {
+      it.seal();
+      it.cluster.run(Duration.ofMillis(random.nextInt(1500)));
+    }
+    var backup = it.cluster.backUp("b", false);
+    it.seal();
+    it.awaitSettled();
+    var destroyed = it.holder(id, random.nextInt(5));
+    it.destroy(destroyed);
+
+    it.cluster.restore(backup);
+    it.cluster.call(new AdminRequest.Restore(List.of(destroyed)));
+    it.cluster.runUntil("the masters are restored", () -> it.cluster.state().isRestored());
+
+    assertThat(it.cluster.call(REPORT).missingFiles()).isEmpty();
+    it.assertReadable();
+    it.awaitSettled();
+  }
+
+  @SeededTest(seeds = 1, nightly = 20)
+  void aFileWhoseBytesAreGoneIsNamed(Random random) throws IOException {
+    var it = new CodedFiles(random, 3, new Redundancy.Coding(2, 1, Duration.ofDays(1), 0));
+    long id = it.uploadSealed();
+    var backup = it.cluster.backUp("b", false);
+    it.change(new FileChange.Purge(id));
+    it.cluster.runUntil("its segment is freed", () -> it.storedBytes() == 0);
+
+    it.cluster.restore(backup);
+    it.cluster.runUntil("the masters are restored", () -> it.cluster.state().isRestored());
+
+    assertThat(it.cluster.call(REPORT).missingFiles())
+        .singleElement()
+        .asString()
+        .startsWith("file-");
+  }
+
+  private static void finishWithout(Scenario it, String... datanodes) throws ClusterException {
+    it.cluster.call(new AdminRequest.Restore(List.of(datanodes)));
+    it.cluster.runUntil("the masters are restored", () -> it.cluster.state().isRestored());
+  }
+}

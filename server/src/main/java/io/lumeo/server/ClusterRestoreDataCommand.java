@@ -1,0 +1,58 @@
+package io.lumeo.server;
+
+import io.lumeo.cli.Console;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.ProgressBar;
+import io.lumeo.cluster.backup.DataBackup;
+import io.lumeo.cluster.node.DatanodeRestore;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.protocol.Peer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo cluster restore-data`: fills the disks of a stopped datanode from a backup.
+@Command(
+    footer = {
+      "",
+      "While other replicas are left, repair does the same by itself. Nothing newer on the datanode"
+          + " is replaced, and it can be repeated after an interruption."
+    })
+final class ClusterRestoreDataCommand implements Callable<Integer> {
+  private final Console console;
+
+  @Parameters(
+      paramLabel = "BACKUP",
+      description = "A backup of the data, or a folder of which the latest is taken.")
+  private Path backup = Path.of("");
+
+  @Option(
+      names = {"-config", "--config"},
+      paramLabel = "FILE",
+      required = true,
+      description = "The configuration of the datanode.")
+  private Path file = Path.of("");
+
+  @Option(names = "--all", description = "Every extent, not only those that this datanode had.")
+  private boolean all;
+
+  ClusterRestoreDataCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var node = NodeConfiguration.read(file, Peer.Role.DATANODE);
+    DatanodeRestore.Result result;
+    try (var bar = new ProgressBar(console.err(), console.interactive())) {
+      result = DatanodeRestore.run(DataBackup.open(backup), node, all, bar);
+    }
+    console.print(
+        "%d replicas are restored to %s from %s, and %d were there; start it\n"
+            .formatted(result.restored(), node.id(), result.backup(), result.kept()));
+    return ExitCode.OK.code();
+  }
+}

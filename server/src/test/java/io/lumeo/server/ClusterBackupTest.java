@@ -1,0 +1,191 @@
+package io.lumeo.server;
+
+import static io.lumeo.server.ClusterFixture.BLOCK;
+import static io.lumeo.server.ClusterFixture.EXTENT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.backup.Folders;
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.ReplicaLabel;
+import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.storage.StorageFailure;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Backups of a real cluster, what is restored from them, and the drill.
+class ClusterBackupTest {
+  private static final byte[] TEXT = "kept in a segment".getBytes(StandardCharsets.UTF_8);
+
+  @TempDir Path folder;
+
+  @Test
+  void mastersFromYesterdayKeepWhatWasWrittenSince() throws Exception {
+    try (var cluster = ClusterFixture.start(folder, 1, 2)) {
+      cluster.lumeo("volume create db 1G -O replicas=2");
+      cluster.write("db", 0, 1);
+      cluster.lumeo("snapshot create db@monday");
+      upload(cluster);
+      cluster.refused(ExitCode.NOT_FOUND, "cluster restore");
+      var archive = Path.of(cluster.lumeo("cluster backup DIR/metadata").strip());
+      cluster.write("db", 0, 2);
+      for (var name : List.of("new", "junk")) {
+        cluster.lumeo("volume create %s 1G -O replicas=2".formatted(name));
+      }
+      cluster.write("new", EXTENT, 3);
+      cluster.write("junk", 0, 4);
+      var made = id(cluster, "new");
+      var junk = id(cluster, "junk");
+
+      assertThat(archive.getFileName().toString()).matches("metadata_backup_\\d{8}_\\d{6}.tar.gz");
+      assertThat(Files.getPosixFilePermissions(archive))
+          .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+      cluster.nodes().stop("master-1");
+      cluster.nodes().stop("datanode-2");
+      var master = cluster.nodes().layout().node("master-1").dataFolder();
+      run(master, "tar", "-xzf", archive.toString());
+      assertThatThrownBy(() -> cluster.nodes().start("master-1"))
+          .hasMessageContaining("a state of its own");
+      Folders.delete(master.resolve("raft"));
+      cluster.nodes().start("master-1");
+
+      assertThat(cluster.lumeo("cluster restore --no-wait")).contains("datanode-2 has not told");
+      assertThat(cluster.refused(ExitCode.USAGE, "cluster restore --without datanode-2"))
+          .contains("--yes");
+      cluster.nodes().start("datanode-2");
+      assertThat(cluster.lumeo("cluster restore"))
+          .containsPattern("db +1 +0")
+          .containsPattern(made + " +1 GiB +256 KiB +a volume");
+      assertThat(cluster.lumeo("cluster status")).contains("has found 2 extents");
+      assertThat(cluster.read("db", 0)).isEqualTo(2);
+      assertThat(cluster.read("monday", 0)).isEqualTo(1);
+      assertThat(download(cluster)).isEqualTo(TEXT);
+      cluster.lumeo("cluster adopt %s again".formatted(made));
+      assertThat(cluster.read("again", EXTENT)).isEqualTo(3);
+      assertThat(cluster.refused(ExitCode.USAGE, "cluster discard " + junk)).contains("--yes");
+      cluster.lumeo("cluster discard --yes " + junk);
+      assertThat(cluster.lumeo("cluster restore")).doesNotContain("FOUND");
+
+      await().until(() -> Files.notExists(master.resolve("restore/state.begun")));
+      cluster.nodes().stop("master-1");
+      cluster.nodes().start("master-1");
+      assertThat(cluster.read("again", EXTENT)).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void dataIsBackedUpByLinksRestoredToADatanodeAndDrilled() throws Exception {
+    try (var cluster = ClusterFixture.start(folder, 1, 2)) {
+      cluster.lumeo("volume create db 1G -O replicas=2");
+      cluster.lumeo("volume create single 1G -O replicas=1,prefer-local=datanode-1");
+      cluster.write("single", 0, 7);
+      cluster.write("db", 0, 1);
+      cluster.write("db", BLOCK, 1);
+      cluster.lumeo("snapshot create db@monday");
+      upload(cluster);
+      var first = Path.of(cluster.lumeo("cluster backup --data DIR/data").strip());
+      Path second;
+      try (var device = cluster.connect("db")) {
+        device.write(0, MemorySegment.ofArray(new byte[] {2}));
+        second = Path.of(cluster.lumeo("cluster backup --data DIR/data").strip());
+        device.writeThrough(0, MemorySegment.ofArray(new byte[] {3}));
+      }
+      upload(cluster);
+
+      run(second, "sha256sum", "--check", "--quiet", "SHA256SUMS");
+      var files = extents(second);
+      assertThat(files).hasSize(4);
+      for (var file : extents(first)) {
+        assertThat(Files.isSameFile(file, second.resolve(first.relativize(file)))).isTrue();
+      }
+      var child =
+          files.stream().filter(file -> !file.toString().endsWith("-0")).findAny().orElseThrow();
+      assertThat(Files.readAllBytes(child))
+          .hasSize(8 + BLOCK)
+          .as("the write that was not flushed")
+          .startsWith(0, 0, 0, 0, 0, 4, 0, 0, 2);
+
+      var restore = "cluster restore-data DIR/data -config DIR/c/configs/datanode-1.json";
+      assertThat(LumeoInProcess.run(restore, folder).output()).contains("is in use");
+      cluster.nodes().stop("datanode-1");
+      Folders.delete(cluster.nodes().layout().node("datanode-1").dataFolder().resolve("disk-1"));
+      assertThat(LumeoInProcess.run(restore, folder).output())
+          .startsWith("4 replicas are restored");
+      assertThat(LumeoInProcess.run(restore, folder).output()).contains("and 4 were there");
+      cluster.nodes().start("datanode-1");
+      assertThat(cluster.read("single", 0)).isEqualTo(7);
+      var db = cluster.volume("db").uuid();
+      long pid = cluster.administration().extents(db).getFirst().pid();
+      await().until(() -> holds(cluster, "datanode-1", pid));
+      cluster.nodes().stop("datanode-2");
+      assertThat(cluster.read("db", 0)).isEqualTo(3);
+
+      var drill = "cluster drill DIR/data --report DIR/dr_report.txt";
+      assertThat(LumeoInProcess.run(drill, folder).output()).contains("passed");
+      assertThat(folder.resolve("dr_report.txt"))
+          .content()
+          .contains(second.toString(), "restored 4 extents", "read 1 files", "of 3 volumes")
+          .containsPattern("result: +passed in \\d+\\.\\d s");
+
+      Files.write(child, new byte[] {1}, StandardOpenOption.WRITE);
+      assertThat(LumeoInProcess.run(drill, folder).exitCode()).isEqualTo(ExitCode.DAMAGED.code());
+      assertThat(folder.resolve("dr_report.txt")).content().contains("FAILED: " + child);
+      assertThat(folder).isDirectoryNotContaining("glob:**/drill*");
+    }
+  }
+
+  private static boolean holds(ClusterFixture cluster, String node, long pid) throws IOException {
+    try (var admin = AdminClient.open(cluster.nodes().credentials())) {
+      var address = cluster.nodes().layout().node(node).endpoint();
+      var reports =
+          admin.call(address, new DatanodeRequest.Inspect(List.of(pid)), Duration.ofMinutes(1));
+      return reports.replicas().getFirst().state() == ReplicaState.COMPLETE;
+    }
+  }
+
+  private static String id(ClusterFixture cluster, String volume) throws StorageFailure {
+    return "%013x".formatted(ReplicaLabel.key(cluster.volume(volume).uuid()));
+  }
+
+  private static void upload(ClusterFixture cluster) throws IOException {
+    try (var admin = AdminClient.open(cluster.nodes().credentials());
+        var files = ClusterFiles.open(admin)) {
+      files.put("notes", new ByteArrayInputStream(TEXT));
+    }
+  }
+
+  private static byte[] download(ClusterFixture cluster) throws IOException {
+    try (var admin = AdminClient.open(cluster.nodes().credentials());
+        var files = ClusterFiles.open(admin);
+        var in = files.read(files.head("notes").orElseThrow(), 0, TEXT.length)) {
+      return in.readAllBytes();
+    }
+  }
+
+  private static List<Path> extents(Path backup) throws IOException {
+    try (var files = Files.list(backup.resolve("extents"))) {
+      return files.toList();
+    }
+  }
+
+  private static void run(Path in, String... command) throws IOException, InterruptedException {
+    var process =
+        new ProcessBuilder(command).directory(in.toFile()).redirectErrorStream(true).start();
+    assertThat(process.getInputStream()).isEmpty();
+    assertThat(process.waitFor()).isZero();
+  }
+}
