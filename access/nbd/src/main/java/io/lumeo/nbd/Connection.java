@@ -30,6 +30,7 @@ final class Connection implements Watch.Watched {
   private volatile @Nullable Transmission transmission;
   private volatile NbdServer.@Nullable Client client;
   private volatile boolean draining;
+  private volatile boolean unanswered;
   private volatile boolean stalled;
 
   Connection(SocketChannel channel, Door<Connection> door, NbdServer server, Resources resources) {
@@ -71,14 +72,23 @@ final class Connection implements Watch.Watched {
     }
   }
 
-  /// Finishes what is in flight, refuses what comes, and then ends. Returns when what was in flight
-  /// is answered, or after `timeout`.
-  void drain(Duration timeout) {
+  /// Refuses what comes from now on.
+  ///
+  /// @param silently whether that gets no reply at all
+  void refuseMore(boolean silently) {
+    unanswered = silently;
     draining = true;
+    var serving = transmission;
+    if (serving != null) {
+      serving.drain(silently);
+    }
+  }
+
+  /// Finishes what is in flight, and then ends. Returns when that is answered, or after `timeout`.
+  void drain(Duration timeout) {
     var serving = transmission;
     try {
       if (serving != null) {
-        serving.drain();
         serving.awaitDrained(timeout);
       }
       channel.shutdownInput(); // the reader sees the end of the stream, and ends
@@ -115,7 +125,7 @@ final class Connection implements Watch.Watched {
     }
     transmission = next;
     if (draining) {
-      next.drain();
+      next.drain(unanswered);
     }
     next.run();
   }

@@ -165,10 +165,21 @@ public final class NbdServer implements Closeable {
   /// cut off. Returns when all connections are closed or cut off.
   @Override
   public void close() {
+    stop(false);
+  }
+
+  /// As [#close], for a server that comes back: new requests get no answer, so that a client which
+  /// connects again repeats them. qemu would pass ESHUTDOWN on to its guest as an I/O error.
+  public void closeForRestart() {
+    stop(true);
+  }
+
+  private void stop(boolean unanswered) {
     synchronized (connections) {
       closed = true;
     }
     listeners.forEach(Listener::close);
+    connections.forEach(connection -> connection.refuseMore(unanswered));
     var timeout = resources.limits().shutdown();
     for (var connection : connections) {
       Thread.ofVirtual().start(() -> connection.drain(timeout));

@@ -82,6 +82,7 @@ final class Transmission {
 
   private volatile @Nullable Thread reader;
   private volatile boolean draining;
+  private volatile boolean ignoring;
 
   /// Something to be done with the device that may wait. Returns the reply, or null for "done".
   private interface Operation {
@@ -158,8 +159,9 @@ final class Transmission {
     end();
   }
 
-  /// From now on answers new requests with ESHUTDOWN.
-  void drain() {
+  /// From now on answers new requests with ESHUTDOWN, or leaves them unanswered.
+  void drain(boolean unanswered) {
+    ignoring = unanswered;
     draining = true;
   }
 
@@ -292,8 +294,10 @@ final class Transmission {
 
   private boolean refuse(Command command, long cookie, long lengthBytes, Refusal refusal)
       throws IOException {
-    counters.failed(command);
-    replies.failure(cookie, refusal.error(), refusal.message());
+    if (!ignoring) {
+      counters.failed(command);
+      replies.failure(cookie, refusal.error(), refusal.message());
+    }
     if (command == Command.WRITE) {
       replies.release();
       requests.skip(lengthBytes);

@@ -40,6 +40,24 @@ class ShutdownTest {
     assertThat(server.exports.openCount()).isZero();
   }
 
+  @Test
+  void beforeARestartWhatComesIsLeftForTheClientToRepeat() throws Exception {
+    var server = ServerFixture.of(device);
+    try (var client = server.simple();
+        var idle = server.simple()) {
+      client.request(Command.FLUSH, 0, 1, 0, 0);
+      device.awaitWaiting(1);
+      var closing = Thread.ofVirtual().start(server.server::closeForRestart);
+      idle.assertHungUp();
+      // More than the sockets hold, so the server has seen it before the flush ends.
+      client.write(0, 2, 8192, new byte[16 << 20]);
+      device.release(1);
+      assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 1));
+      client.assertHungUp();
+      closing.join();
+    }
+  }
+
   /// Asks until the server has noticed that it closes.
   private static int firstErrorOfAReadAsked(RawClient client) throws IOException {
     while (true) {

@@ -3,6 +3,15 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.driver.ClusterDriver;
+import io.lumeo.cluster.driver.RollingUpgrade;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.storage.StorageFailure;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Callable;
 import io.lumeo.cluster.protocol.Software;
 import io.lumeo.server.WholeCommand;
 import io.lumeo.testing.Launcher;
@@ -15,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -40,7 +48,7 @@ class ClusterUpgradeIT {
   @TempDir Path folder;
 
   @Test
-  void noCallOfAClientFails() throws IOException {
+  void noCallOfAClientFails() throws Exception {
     // The supervisor starts nodes by the name that it was called by; so this link is installed.
     var installed = Files.createSymbolicLink(folder.resolve("lumeo"), earlierBuild());
     try (var up = program(installed).start("cluster", "up", cluster(), "--restart-after", "1s")) {
@@ -50,12 +58,14 @@ class ClusterUpgradeIT {
         client.step();
         Files.delete(installed);
         Files.createSymbolicLink(installed, Path.of(Launcher.path()));
-        var upgrade = underLoad(client).expectSuccess();
 
-        assertThat(upgrade.stdout()).contains("1/9 restarting datanode-1", "9/9 restarting master");
+        assertThat(underLoad(client, () -> upgradeFromEarlier(client))).hasSize(9);
+        await().until(() -> lumeo("cluster", "status").stdout().contains("version:  " + Software.CURRENT));
+
+        assertThat(underLoad(client, this::restartAll).expectSuccess().stdout())
+            .contains("1/9 restarting datanode-1", "9/9 restarting master");
         client.readAll();
       }
-      assertThat(lumeo("cluster", "status").stdout()).contains("version:  " + Software.CURRENT);
       assertThat(up.output()).doesNotContain("has failed", "was killed");
       lumeo("cluster", "scrub").expectSuccess();
       Tool.named("kill").run(up.pid()).expectSuccess();
@@ -69,15 +79,37 @@ class ClusterUpgradeIT {
     new PageRunner(folder).run(Document.read(page));
   }
 
-  /// Upgrades while `client` works, and snapshots are taken.
-  private Tool.Result underLoad(PatientClient client) {
-    var restart = "kill $(cat \"$0\"/{node}/pid)";
+  /// A gateway of protocol 1.0 fails the requests that come while it stops, as the manual says. So
+  /// the client is held for just that long.
+  private List<RollingUpgrade.Step> upgradeFromEarlier(PatientClient client) throws StorageFailure {
+    var credentials = Map.of("credentials", cluster().resolve("admin").toString());
+    var system = new ClusterDriver().open("cluster", credentials, folder, InstantSource.system());
+    RollingUpgrade.Restart restart =
+        step -> {
+          synchronized (step.role() == Peer.Role.GATEWAY ? client : step) {
+            var script = "pid=$(cat \"$0\") && kill $pid && tail --pid=$pid -f /dev/null";
+            var pid = cluster().resolve(step.node()).resolve("pid");
+            Tool.named("sh").run("-c", script, pid).expectSuccess();
+          }
+        };
     var upgrade =
-        CompletableFuture.supplyAsync(
-            () ->
-                WholeCommand.run(
-                    "cluster", "upgrade", "--dir", cluster(), "--", "sh", "-c", restart, cluster()),
-            Thread::startVirtualThread);
+        ClusterAdministration.of(system)
+            .upgrade(new RollingUpgrade.Settings(restart, Timeouts.HANG, _ -> {}, () -> false));
+    var plan = upgrade.plan(false);
+    upgrade.run(plan);
+    return plan;
+  }
+
+  private Tool.Result restartAll() {
+    var restart = "kill $(cat \"$0\"/{node}/pid)";
+    return WholeCommand.run(
+        "cluster", "upgrade", "--all", "--dir", cluster(), "--", "sh", "-c", restart, cluster());
+  }
+
+  /// Does `work` while `client` writes and reads, and snapshots are taken.
+  private <T> T underLoad(PatientClient client, Callable<T> work) throws Exception {
+    var upgrade = new FutureTask<>(work);
+    Thread.ofPlatform().daemon().start(upgrade);
     var steps = new AtomicInteger();
     await()
         .atMost(Timeouts.LONG_JOB)
@@ -91,7 +123,7 @@ class ClusterUpgradeIT {
           return upgrade.isDone();
         });
     assertThat(steps).hasValueGreaterThan(1);
-    return upgrade.join();
+    return upgrade.get();
   }
 
   private Tool.Result lumeo(Object... words) {

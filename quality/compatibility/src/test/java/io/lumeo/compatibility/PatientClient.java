@@ -34,7 +34,7 @@ final class PatientClient implements AutoCloseable {
   }
 
   /// One write, one read, and now and then a flush.
-  void step() throws IOException {
+  synchronized void step() throws IOException {
     int place = random.nextInt(PLACES);
     patterns[place] = 1 + random.nextInt(255);
     assertThat(ask("write", place)).startsWith("wrote 65536/65536");

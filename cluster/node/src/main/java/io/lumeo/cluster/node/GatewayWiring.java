@@ -61,7 +61,8 @@ final class GatewayWiring implements NodeReport {
     if (s3 != null) {
       node.own(S3Server.start(s3.address(), s3.certificates(), files));
     }
-    var nbd = node.own(serve(gateway, role));
+    var nbd = serve(gateway, role);
+    node.<AutoCloseable>own(nbd::closeForRestart);
     node.listen(
         loop, credentials, gateway, new GatewayWiring(network, nbd), FileBodyRoutes.of(files));
   }
