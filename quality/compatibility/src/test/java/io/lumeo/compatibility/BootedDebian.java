@@ -1,5 +1,9 @@
 package io.lumeo.compatibility;
 
+import org.awaitility.Awaitility;
+import io.lumeo.testing.Timeouts;
+import java.util.UUID;
+import java.io.IOException;
 import io.lumeo.testing.OwnMounts;
 import io.lumeo.testing.Tool;
 import java.nio.file.Files;
@@ -41,21 +45,73 @@ final class BootedDebian implements AutoCloseable {
       """;
 
   private final Tool.Background namespaces;
+  private final Path cgroup;
 
-  private BootedDebian(Tool.Background namespaces) {
+  private BootedDebian(Tool.Background namespaces, Path cgroup) {
     this.namespaces = namespaces;
+    this.cgroup = cgroup;
   }
 
-  /// Boots what is in a folder, and returns when it takes commands.
-  static BootedDebian boot(Path tree) {
+  /// Puts a new Debian of this machine's release into a folder.
+  ///
+  /// @param packages those beyond the essential ones, with commas
+  static void install(Path tree, String packages) throws IOException {
+    Tool.named("mmdebstrap")
+        .within(Timeouts.LONG_JOB)
+        .run(
+            "--quiet",
+            "--variant=essential",
+            "--include=" + packages,
+            suite(),
+            tree,
+            "/etc/apt/sources.list.d/debian.sources")
+        .expectSuccess();
+  }
+
+  /// Boots what is in a folder, without a network, and returns when it takes commands.
+  static BootedDebian boot(Path tree) throws IOException {
+    return boot(tree, List.of("unshare", "--net"));
+  }
+
+  /// The same in the network that these words enter.
+  static BootedDebian boot(Path tree, List<String> network) throws IOException {
+    var cgroup = Files.createDirectory(ownCgroup().resolve("lumeo-" + UUID.randomUUID()));
     var command =
         new ArrayList<>(
-            OwnMounts.with(
-                "--pid", "--uts", "--ipc", "--cgroup", "--net", "--fork", "--kill-child"));
+            List.of("sh", "-c", "echo $$ >\"$0\"/cgroup.procs && exec \"$@\"", cgroup.toString()));
+    command.addAll(network);
+    command.addAll(OwnMounts.with("--pid", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child"));
     command.addAll(List.of("sh", "-c", BOOT, tree.toString()));
-    var debian = new BootedDebian(Tool.of(command).start());
-    debian.namespaces.await(debian::takesCommands);
+    var debian = new BootedDebian(Tool.of(command).start(), cgroup);
+    try {
+      debian.namespaces.await(debian::takesCommands);
+    } catch (AssertionError e) {
+      try (debian) {
+        throw e;
+      }
+    }
     return debian;
+  }
+
+  /// Each systemd gets a cgroup below this one, or they would take each other's services for theirs.
+  private static Path ownCgroup() throws IOException {
+    var named = Path.of("/sys/fs/cgroup/systemd");
+    var hierarchy = Files.isDirectory(named) ? ":name=systemd:/" : "0::/";
+    var line =
+        Files.readAllLines(Path.of("/proc/self/cgroup")).stream()
+            .filter(each -> each.contains(hierarchy))
+            .findFirst()
+            .orElseThrow();
+    return (Files.isDirectory(named) ? named : Path.of("/sys/fs/cgroup"))
+        .resolve(line.substring(line.indexOf('/') + 1));
+  }
+
+  private static String suite() throws IOException {
+    return Files.readAllLines(Path.of("/etc/os-release")).stream()
+        .filter(line -> line.startsWith("VERSION_CODENAME="))
+        .map(line -> line.substring(line.indexOf('=') + 1))
+        .findFirst()
+        .orElse("stable");
   }
 
   private boolean takesCommands() {
@@ -94,5 +150,9 @@ final class BootedDebian implements AutoCloseable {
   @Override
   public void close() {
     namespaces.close();
+    // A cgroup can be removed once its last process has gone.
+    Awaitility.await()
+        .untilAsserted(
+            () -> Tool.named("find").run(cgroup, "-depth", "-type", "d", "-delete").expectSuccess());
   }
 }

@@ -152,16 +152,7 @@ class PackagesIT {
   @Nightly
   void thePackageInstallsItsServicesRunAndPoolsAreLeftAlone() throws IOException {
     var tree = scratch.resolve("debian");
-    Tool.named("mmdebstrap")
-        .within(Timeouts.LONG_JOB)
-        .run(
-            "--quiet",
-            "--variant=essential",
-            "--include=adduser,systemd",
-            suite(),
-            tree,
-            "/etc/apt/sources.list.d/debian.sources")
-        .expectSuccess();
+    BootedDebian.install(tree, "adduser,systemd");
     Files.copy(made("*.deb"), tree.resolve("lumeo.deb"));
     script(tree.resolve("usr/sbin/lvm"), LVM);
 
@@ -259,14 +250,6 @@ class PackagesIT {
 
   private static void expectSnapshot(BootedDebian debian) {
     assertThat(debian.run("lumeo", "snapshot", "list", "--dir", "/srv/pool")).contains("first");
-  }
-
-  private static String suite() throws IOException {
-    return Files.readAllLines(Path.of("/etc/os-release")).stream()
-        .filter(line -> line.startsWith("VERSION_CODENAME="))
-        .map(line -> line.substring(line.indexOf('=') + 1))
-        .findFirst()
-        .orElse("stable");
   }
 
   /// Copying an image compares every blob with its digest, and each layer with what the
