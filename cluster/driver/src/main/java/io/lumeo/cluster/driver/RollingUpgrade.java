@@ -65,17 +65,20 @@ public final class RollingUpgrade {
   /// The nodes that run another version, in their order. Changes nothing.
   ///
   /// @param all also those that run this one
-  /// @throws StorageFailure.Refused if the cluster is not well, a node's version is newer or too
+  /// @throws StorageFailure.Refused if a node is away, a node's version is newer or too
   ///   old, or a restart would leave data without a replica
   public List<Step> plan(boolean all) throws StorageFailure {
     var status = masters.status();
     var steps = new ArrayList<Step>();
-    requireNone(trouble(status));
+    requireNone(absence(status));
     for (var node : NodeView.all(status)) {
       var software = greet(node.name(), node.address()).software();
       requireNone(unfit(node.name(), software));
       if (all || !software.equals(Software.CURRENT)) {
-        requireNone(soleReplica(node));
+        // Repair may yet add one; then the node's turn waits for that.
+        if (healing(status).isEmpty()) {
+          requireNone(soleReplica(node));
+        }
         steps.add(new Step(node.name(), node.role(), node.address(), software.toString()));
       }
     }
@@ -169,7 +172,10 @@ public final class RollingUpgrade {
   }
 
   private void awaitWell() throws StorageFailure {
-    await(() -> trouble(masters.status()));
+    await(() -> {
+      var status = masters.status();
+      return absence(status).or(() -> healing(status));
+    });
   }
 
   private void await(Obstacle obstacle) throws StorageFailure {
@@ -202,7 +208,7 @@ public final class RollingUpgrade {
     }
   }
 
-  private static Optional<String> trouble(ClusterStatus status) {
+  private static Optional<String> absence(ClusterStatus status) {
     if (status.stale()) {
       return Optional.of("no master leads");
     }
@@ -215,6 +221,10 @@ public final class RollingUpgrade {
         return Optional.of("%s is not in service: %s".formatted(node.name(), Records.word(mode)));
       }
     }
+    return Optional.empty();
+  }
+
+  private static Optional<String> healing(ClusterStatus status) {
     int unwell = status.healing().degraded() + status.healing().damaged();
     return unless(unwell == 0, "%d extents lack a sound replica", unwell);
   }
