@@ -2,6 +2,8 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Timeout;
+import java.util.concurrent.TimeUnit;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Timeouts;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// The package is made of this build, unless `-Dlumeo.package=` names one.
 @Nightly
+@Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
 @Tag("packaging")
 class AnsibleSetsUpAClusterIT {
   private static final Path GIVEN = Repository.path(Path.of("packaging/ansible"));

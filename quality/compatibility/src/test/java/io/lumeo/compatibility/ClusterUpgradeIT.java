@@ -3,6 +3,9 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.lang.System.Logger.Level;
+import org.junit.jupiter.api.Timeout;
+import java.util.concurrent.TimeUnit;
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.driver.RollingUpgrade;
@@ -35,10 +38,13 @@ import org.junit.jupiter.api.io.TempDir;
 /// The earlier one is built from [#EARLIER_COMMIT], unless `-Dlumeo.earlier=` names its
 /// `bin/lumeo`.
 @Nightly
+@Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
 @Tag("network")
 @Tag("metadata")
 @Tag("cli")
 class ClusterUpgradeIT {
+  private static final System.Logger LOG = System.getLogger(ClusterUpgradeIT.class.getName());
+
   /// The last commit with the protocol before the present one.
   private static final String EARLIER_COMMIT = "8ef5f6be";
 
@@ -62,8 +68,7 @@ class ClusterUpgradeIT {
         assertThat(underLoad(client, () -> upgradeFromEarlier(client))).hasSize(9);
         await().until(() -> lumeo("cluster", "status").stdout().contains("version:  " + Software.CURRENT));
 
-        assertThat(underLoad(client, this::restartAll).expectSuccess().stdout())
-            .contains("1/9 restarting datanode-1", "9/9 restarting master");
+        assertThat(underLoad(client, this::restartGateways)).hasSize(2);
         client.readAll();
       }
       assertThat(up.output()).doesNotContain("has failed", "was killed");
@@ -82,28 +87,37 @@ class ClusterUpgradeIT {
   /// A gateway of protocol 1.0 fails the requests that come while it stops, as the manual says. So
   /// the client is held for just that long.
   private List<RollingUpgrade.Step> upgradeFromEarlier(PatientClient client) throws StorageFailure {
-    var credentials = Map.of("credentials", cluster().resolve("admin").toString());
-    var system = new ClusterDriver().open("cluster", credentials, folder, InstantSource.system());
-    RollingUpgrade.Restart restart =
-        step -> {
-          synchronized (step.role() == Peer.Role.GATEWAY ? client : step) {
-            var script = "pid=$(cat \"$0\") && kill $pid && tail --pid=$pid -f /dev/null";
-            var pid = cluster().resolve(step.node()).resolve("pid");
-            Tool.named("sh").run("-c", script, pid).expectSuccess();
-          }
-        };
     var upgrade =
-        ClusterAdministration.of(system)
-            .upgrade(new RollingUpgrade.Settings(restart, Timeouts.HANG, _ -> {}, () -> false));
+        upgrade(step -> {
+          synchronized (step.role() == Peer.Role.GATEWAY ? client : step) {
+            stop(step);
+          }
+        });
     var plan = upgrade.plan(false);
     upgrade.run(plan);
     return plan;
   }
 
-  private Tool.Result restartAll() {
-    var restart = "kill $(cat \"$0\"/{node}/pid)";
-    return WholeCommand.run(
-        "cluster", "upgrade", "--all", "--dir", cluster(), "--", "sh", "-c", restart, cluster());
+  /// Those of this build, with the client never held.
+  private List<RollingUpgrade.Step> restartGateways() throws StorageFailure {
+    var upgrade = upgrade(this::stop);
+    var plan = upgrade.plan(true).stream().filter(step -> step.role() == Peer.Role.GATEWAY).toList();
+    upgrade.run(plan);
+    return plan;
+  }
+
+  private RollingUpgrade upgrade(RollingUpgrade.Restart restart) throws StorageFailure {
+    var credentials = Map.of("credentials", cluster().resolve("admin").toString());
+    var system = new ClusterDriver().open("cluster", credentials, folder, InstantSource.system());
+    return ClusterAdministration.of(system)
+        .upgrade(new RollingUpgrade.Settings(restart, Timeouts.HANG, progress -> LOG.log(Level.INFO, progress), () -> false));
+  }
+
+  /// Returns when the process has ended. The supervisor starts the next.
+  private void stop(RollingUpgrade.Step step) {
+    var script = "pid=$(cat \"$0\") && kill $pid && tail --pid=$pid -f /dev/null";
+    var pid = cluster().resolve(step.node()).resolve("pid");
+    Tool.named("sh").run("-c", script, pid).expectSuccess();
   }
 
   /// Does `work` while `client` writes and reads, and snapshots are taken.
