@@ -1,18 +1,18 @@
 package io.lumeo.compatibility;
 
-import org.awaitility.Awaitility;
-import io.lumeo.testing.Timeouts;
-import java.util.UUID;
-import java.io.IOException;
 import io.lumeo.testing.OwnMounts;
+import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 
 /// A folder with a Debian in it, whose systemd runs as the first process of namespaces of its own:
 /// services are started there as on a machine, and end with it. Needs root.
@@ -93,7 +93,8 @@ final class BootedDebian implements AutoCloseable {
     return debian;
   }
 
-  /// Each systemd gets a cgroup below this one, or they would take each other's services for theirs.
+  /// Each systemd gets a cgroup below this one, or they would take each other's services for
+  /// theirs.
   private static Path ownCgroup() throws IOException {
     var named = Path.of("/sys/fs/cgroup/systemd");
     var hierarchy = Files.isDirectory(named) ? ":name=systemd:/" : "0::/";
@@ -152,7 +153,7 @@ final class BootedDebian implements AutoCloseable {
     namespaces.close();
     // A cgroup can be removed once its last process has gone.
     Awaitility.await()
-        .untilAsserted(
-            () -> Tool.named("find").run(cgroup, "-depth", "-type", "d", "-delete").expectSuccess());
+        .untilAsserted(() ->
+            Tool.named("find").run(cgroup, "-depth", "-type", "d", "-delete").expectSuccess());
   }
 }

@@ -3,34 +3,34 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.lang.System.Logger.Level;
-import org.junit.jupiter.api.Timeout;
-import java.util.concurrent.TimeUnit;
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.storage.StorageFailure;
-import java.time.InstantSource;
-import java.util.Map;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.Callable;
 import io.lumeo.cluster.protocol.Software;
 import io.lumeo.server.WholeCommand;
+import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `lumeo cluster upgrade` on real processes, from an earlier build to this one.
@@ -66,7 +66,9 @@ class ClusterUpgradeIT {
         Files.createSymbolicLink(installed, Path.of(Launcher.path()));
 
         assertThat(underLoad(client, () -> upgradeFromEarlier(client))).hasSize(9);
-        await().until(() -> lumeo("cluster", "status").stdout().contains("version:  " + Software.CURRENT));
+        await()
+            .until(() ->
+                lumeo("cluster", "status").stdout().contains("version:  " + Software.CURRENT));
 
         assertThat(underLoad(client, this::restartGateways)).hasSize(2);
         client.readAll();
@@ -101,7 +103,8 @@ class ClusterUpgradeIT {
   /// Those of this build, with the client never held.
   private List<RollingUpgrade.Step> restartGateways() throws StorageFailure {
     var upgrade = upgrade(this::stop);
-    var plan = upgrade.plan(true).stream().filter(step -> step.role() == Peer.Role.GATEWAY).toList();
+    var plan =
+        upgrade.plan(true).stream().filter(step -> step.role() == Peer.Role.GATEWAY).toList();
     upgrade.run(plan);
     return plan;
   }
@@ -110,7 +113,9 @@ class ClusterUpgradeIT {
     var credentials = Map.of("credentials", cluster().resolve("admin").toString());
     var system = new ClusterDriver().open("cluster", credentials, folder, InstantSource.system());
     return ClusterAdministration.of(system)
-        .upgrade(new RollingUpgrade.Settings(restart, Timeouts.HANG, progress -> LOG.log(Level.INFO, progress), () -> false));
+        .upgrade(
+            new RollingUpgrade.Settings(
+                restart, Timeouts.HANG, progress -> LOG.log(Level.INFO, progress), () -> false));
   }
 
   /// Returns when the process has ended. The supervisor starts the next.

@@ -65,8 +65,8 @@ public final class RollingUpgrade {
   /// The nodes that run another version, in their order. Changes nothing.
   ///
   /// @param all also those that run this one
-  /// @throws StorageFailure.Refused if a node is away, a node's version is newer or too
-  ///   old, or a restart would leave data without a replica
+  /// @throws StorageFailure.Refused if a node is away, a node's version is newer or too old, or a
+  ///   restart would leave data without a replica
   public List<Step> plan(boolean all) throws StorageFailure {
     var status = masters.status();
     var steps = new ArrayList<Step>();
