@@ -109,6 +109,7 @@ record PageRunner(Path scratch) {
                 + System.getenv("PATH")
                 + ":/usr/sbin:/sbin");
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    builder.environment().remove("AWS_CA_BUNDLE"); // rclone fails with one
     var process = builder.start();
     process.getOutputStream().close();
     var output = folder.resolveSibling(folder.getFileName() + ".out");
