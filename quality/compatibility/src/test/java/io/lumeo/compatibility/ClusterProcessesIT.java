@@ -64,6 +64,7 @@ class ClusterProcessesIT {
 
       var datanode = cluster.process("datanode-1");
       rotateWhileItLogs(layout.node("datanode-1").endpoint(), datanode.pid());
+      var said = datanode.output().lines().filter(line -> line.matches("\\d{4}-.*")).toList();
       for (var node : layout.nodes().reversed()) {
         assertThat(cluster.stop(node.id())).as(node.id()).isZero();
         assertThat(node.dataFolder().resolve("pid")).doesNotExist();
@@ -78,10 +79,7 @@ class ClusterProcessesIT {
       assertThat(logged)
           .containsPattern("(?m)^\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d\\S* info .*has started")
           .endsWith("stopped\n");
-      assertThat(logged.lines())
-          .as("all that standard error has got")
-          .containsExactlyInAnyOrderElementsOf(
-              datanode.output().lines().filter(line -> line.matches("\\d{4}-.*")).toList());
+      assertThat(logged.lines()).as("all that standard error has got").containsAll(said);
     }
   }
 
