@@ -101,7 +101,7 @@ class RollingUpgradeTest {
     assertThat(restarted).containsExactly("datanode-1");
     assertThat(cluster.administration().node("datanode-1").mode()).isEqualTo(NodeMode.IN_SERVICE);
     await().until(() -> cluster.administration().node("datanode-1").state() == NodeView.State.DOWN);
-    assertThat(cluster.refused(ExitCode.REFUSED, "cluster upgrade --all"))
+    assertThat(cluster.refused(ExitCode.REFUSED, "cluster upgrade --all --dry-run"))
         .contains("datanode-1 is down");
     cluster.nodes().start("datanode-1");
   }
@@ -140,7 +140,7 @@ class RollingUpgradeTest {
     cluster.lumeo("volume create alone 64M -O replicas=1");
     cluster.write("alone", 0, 1);
 
-    assertThat(cluster.refused(ExitCode.REFUSED, "cluster upgrade --all"))
+    assertThat(cluster.refused(ExitCode.REFUSED, "cluster upgrade --all --dry-run"))
         .contains("has the only current replica");
     cluster.lumeo("volume delete alone --now --yes");
     await()

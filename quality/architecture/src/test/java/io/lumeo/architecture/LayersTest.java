@@ -195,6 +195,7 @@ class LayersTest {
                       "agent",
                       "cli",
                       "cli.storage",
+                      "commands",
                       "cluster.driver",
                       "cluster.network",
                       "cluster.protocol",
