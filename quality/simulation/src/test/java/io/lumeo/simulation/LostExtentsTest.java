@@ -34,6 +34,7 @@ class LostExtentsTest {
     assertFailsAlone(it, volume);
     assertRefused(() -> it.cluster.snapshot(VOLUME, "s"), Code.BUSY, "lost all its replicas");
     assertThat(it.status().attention().getFirst()).startsWith("1 extent cannot be read, in data:");
+    assertThat(it.status().publicAttention().getFirst()).contains("in some volumes or files:");
     it.cluster.kill(node);
     it.cluster.setDisks(node, List.of(disk));
     it.cluster.start(node);
@@ -58,6 +59,8 @@ class LostExtentsTest {
     it.cluster.await(it.startWrite(0, 2));
     assertThat(it.status().attention())
         .anyMatch(line -> line.contains("no gateway can serve data"));
+    assertThat(it.status().publicAttention())
+        .anyMatch(line -> line.contains("no gateway can serve some volumes or files;"));
 
     it.cluster.kill(node);
     it.cluster.call(salvage(it, false));

@@ -12,9 +12,11 @@ record Access(List<String> trustedAddresses) {
       Pattern.compile("(localhost|[\\d.]+|\\[[\\p{XDigit}:.]+])(:\\d+)?");
 
   /// A browser lends its address and its certificate to any page. It names the page in `Origin`
-  /// with all requests but plain reads, whose answers the page does not get.
+  /// with all requests but plain reads. A page does not get their answers, but to ask for a profile
+  /// of the heap pauses the node; `Sec-Fetch-Site` tells those from what the user has typed.
   boolean isAdministrator(Peer caller, RequestHead head) {
-    if (head.headers().containsKey("origin")) {
+    if (head.headers().containsKey("origin")
+        || !head.headers().getOrDefault("sec-fetch-site", "none").equals("none")) {
       return false;
     }
     return switch (caller.role()) {

@@ -14,6 +14,8 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 
 /// The REST API of one node: answers one HTTP request a connection from a table of [Route]s. It
 /// adds what every node has: its slow requests, its profiles, and the description of it all.
@@ -25,6 +27,11 @@ public final class ApiServer implements HttpConnection.Server {
   /// How long a client may take for the head of its request, and then stall.
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
+  /// Answers that are being made for strangers at once. Each holds a thread and gives the event
+  /// loop work, also after its connection has ended.
+  static final int MAX_OPEN_REQUESTS = 32;
+
+  private final Semaphore openRequests = new Semaphore(MAX_OPEN_REQUESTS);
   private final List<Route> routes;
   private final Access access;
   private final Duration patience;
@@ -112,8 +119,12 @@ public final class ApiServer implements HttpConnection.Server {
     for (var route : routes) {
       var parameters = route.match(head.segments()).orElse(null);
       if (parameters != null && route.method().equals(head.method())) {
-        return route.open() || access.isAdministrator(caller, head)
-            ? handle(route, caller, head, parameters, body)
+        Supplier<Reply> work = () -> handle(route, caller, head, parameters, body);
+        if (access.isAdministrator(caller, head)) {
+          return work.get();
+        }
+        return route.open()
+            ? ifThereIsRoom(work)
             : Problem.reply(
                 403,
                 "only an administrator may ask this; use HTTPS with an administrator's certificate, or an address in 'api_trusted_addresses'");
@@ -125,6 +136,17 @@ public final class ApiServer implements HttpConnection.Server {
         ? Problem.reply(404, "this node has no such path; /api/v1/openapi.json lists its own")
         : Problem.reply(405, "this path takes only " + String.join(" and ", methods))
             .withHeader("Allow", String.join(", ", methods));
+  }
+
+  private Reply ifThereIsRoom(Supplier<Reply> work) {
+    if (!openRequests.tryAcquire()) {
+      return Problem.reply(503, "too many are asking this node; try again, or as an administrator");
+    }
+    try {
+      return work.get();
+    } finally {
+      openRequests.release();
+    }
   }
 
   private static Reply handle(

@@ -123,7 +123,7 @@ public record ClusterRoutes(ClusterCalls calls) {
       condition = Condition.HEALTHY;
     }
     var async = status.vitals().stream().filter(Vitals::asyncWal).map(Vitals::node).toList();
-    return new Health(condition, status.attention(), async);
+    return new Health(condition, status.publicAttention(), async);
   }
 
   private static Recovery recovery(ClusterStatus status) {

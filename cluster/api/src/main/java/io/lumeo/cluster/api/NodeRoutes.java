@@ -129,7 +129,6 @@ public record NodeRoutes(ClusterCalls calls) {
             ? new AdminRequest.RemoveMaster(node)
             : new AdminRequest.RemoveNode(node));
     calls.leader(new AdminRequest.Revoke(new Peer(known.role(), node)));
-    calls.leader(new AdminRequest.Revoke(new Peer(known.role(), node)));
     return known;
   }
 

@@ -16,8 +16,11 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 class ApiServerTest {
@@ -82,6 +85,7 @@ class ApiServerTest {
                 ask(TRUSTED, put.formatted("rebound.example", "")),
                 ask(TRUSTED, put.formatted("localhost", "Origin: http://page.example\r\n")),
                 ask(ADMIN, put.formatted("lumeo", "Origin: null\r\n")),
+                ask(ADMIN, put.formatted("lumeo", "Sec-Fetch-Site: cross-site\r\n")),
                 ask(STRANGER, "GET /debug/pprof/heap HTTP/1.1\r\n\r\n"),
                 ask(STRANGER, "GET /api/v1/stats/slow-requests HTTP/1.1\r\n\r\n")))
         .allMatch(reply -> reply.startsWith("HTTP/1.1 403"));
@@ -148,6 +152,35 @@ class ApiServerTest {
     }
   }
 
+  /// Each request is made while those before it are still being answered.
+  @Test
+  void strangersGetOnlySoManyAnswersAtOnceAndKeepNoAdministratorOut() throws IOException {
+    var get = "GET /busy HTTP/1.1\r\n\r\n";
+    var busy = new AtomicReference<>(server);
+    var underWay = new AtomicInteger();
+    var beyond = new ArrayList<String>();
+    Route.Handler<Reply> nested =
+        request -> {
+          if (request.caller().equals(STRANGER)) {
+            if (underWay.incrementAndGet() < ApiServer.MAX_OPEN_REQUESTS) {
+              ask(busy.get(), STRANGER, get);
+            } else if (beyond.isEmpty()) {
+              beyond.add(ask(busy.get(), TRUSTED, get));
+              beyond.add(ask(busy.get(), ADMIN, get));
+            }
+          }
+          return Reply.text("text/plain", "");
+        };
+    var route = Route.download("GET", "/busy", "Asks again.", "text/plain", nested).forAnybody();
+    busy.set(new ApiServer(NODE, List.of(route), List.of()));
+
+    ask(busy.get(), STRANGER, get);
+
+    assertThat(beyond.getFirst()).startsWith("HTTP/1.1 503");
+    assertThat(beyond.getLast()).startsWith("HTTP/1.1 200");
+    assertThat(ask(busy.get(), STRANGER, get)).startsWith("HTTP/1.1 200");
+  }
+
   @Test
   void aRouteCannotHideAnother() {
     var twice = List.of(ROUTES.getFirst(), ROUTES.getFirst());
@@ -175,9 +208,13 @@ class ApiServerTest {
   }
 
   private String ask(Peer caller, String request) throws IOException {
+    return ask(server, caller, request);
+  }
+
+  private String ask(ApiServer asked, Peer caller, String request) throws IOException {
     sent.reset();
     try (var socket = new Socket()) {
-      server.serve(
+      asked.serve(
           new HttpConnection(
               caller, socket, new ByteArrayInputStream(request.getBytes(UTF_8)), sent));
     }

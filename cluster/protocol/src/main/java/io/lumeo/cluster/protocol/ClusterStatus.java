@@ -2,6 +2,7 @@ package io.lumeo.cluster.protocol;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /// The state of a cluster for people. Sizes are bytes, over all replicas.
 ///
@@ -22,6 +23,18 @@ public record ClusterStatus(
     List<String> attention,
     List<Version> versions,
     List<Vitals> vitals) {
+  private static final Pattern VOLUME_NAMES =
+      Pattern.compile(
+          "(?<=cannot be read, in ).*(?=: no current replica)"
+              + "|(?<=no gateway can serve ).*(?=; start a datanode)");
+
+  /// The [#attention] for those who have not said who they are: it names no volume.
+  public List<String> publicAttention() {
+    return attention.stream()
+        .map(line -> VOLUME_NAMES.matcher(line).replaceAll("some volumes or files"))
+        .toList();
+  }
+
   /// Those of one datanode.
   public Optional<Vitals> vitals(String node) {
     return vitals.stream().filter(each -> each.node().equals(node)).findFirst();
