@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 
 /// Takes a request from the web server, proves who has sent it, and sends the [Router]'s answer.
@@ -57,7 +58,9 @@ final class HttpAdapter implements Http1ConnectionListener {
       var body = new ReceivedBody(received, CONNECTION.get(), exchange);
       var answer = answerOrRefusal(id, received, body, exchange);
       boolean goesOn =
-          body.finish() && !received.headers().containsToken(HeaderValues.CONNECTION_CLOSE);
+          Request.hasOneEnd(headersOf(received))
+              && body.finish()
+              && !received.headers().containsToken(HeaderValues.CONNECTION_CLOSE);
       if (!goesOn) {
         sent.header(HeaderValues.CONNECTION_CLOSE);
       }
@@ -111,17 +114,21 @@ final class HttpAdapter implements Http1ConnectionListener {
         new Call(request, issued.key(), names[0], key, new Payload(request, chain)));
   }
 
-  private static Request request(ServerRequest received, InputStream body) throws S3Exception {
+  private static Map<String, String> headersOf(ServerRequest received) {
     var headers = new HashMap<String, String>();
     for (var header : received.headers()) {
       headers.put(header.headerName().lowerCase(), String.join(",", header.allValues()));
     }
+    return headers;
+  }
+
+  private static Request request(ServerRequest received, InputStream body) throws S3Exception {
     var prologue = received.prologue();
     return Request.of(
         prologue.method().text(),
         prologue.uriPath().rawPath(),
         prologue.query().rawValue(),
-        headers,
+        headersOf(received),
         body);
   }
 

@@ -30,7 +30,6 @@ final class Metadata {
   /// Leaves room in a file's metadata for a checksum.
   private static final int MAX_BYTES = 7 << 10;
 
-  private static final Pattern TOKEN = Pattern.compile("[-!#$%&'*+.^_`|~0-9a-z]+");
   private static final Pattern PRINTABLE = Pattern.compile("[\t -~]*");
 
   private Metadata() {}
@@ -42,7 +41,7 @@ final class Metadata {
     for (var header : request.headers().entrySet()) {
       var name = header.getKey();
       if (STANDARD.contains(name) || name.startsWith(USER)) {
-        if (!TOKEN.matcher(name).matches() || !PRINTABLE.matcher(header.getValue()).matches()) {
+        if (!Request.isHeaderName(name) || !PRINTABLE.matcher(header.getValue()).matches()) {
           throw Code.INVALID_ARGUMENT.because(
               "metadata must be ASCII; encode the rest by RFC 2047");
         }
@@ -63,7 +62,7 @@ final class Metadata {
     var headers = new HashMap<>(Map.of("content-type", "binary/octet-stream"));
     metadata.forEach((key, value) -> {
       var name = key.toLowerCase(Locale.ROOT);
-      if (!TOKEN.matcher(name).matches()) {
+      if (!Request.isHeaderName(name)) {
         headers.merge(
             "x-amz-missing-meta", "1", (count, _) -> String.valueOf(Integer.parseInt(count) + 1));
       } else if (STANDARD.contains(name) || name.startsWith(USER)) {

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /// An HTTP request, not yet believed.
 ///
@@ -19,6 +20,8 @@ record Request(
     Map<String, String> query,
     Map<String, String> headers,
     InputStream body) {
+  private static final Pattern TOKEN = Pattern.compile("[-!#$%&'*+.^_`|~0-9a-z]+");
+
   /// From path and query as they were sent.
   static Request of(
       String method, String path, String query, Map<String, String> headers, InputStream body)
@@ -27,6 +30,23 @@ record Request(
       throw Code.INVALID_URI.because("the path does not begin with a slash");
     }
     return new Request(method, PercentCoding.decode(path), parameters(query), headers, body);
+  }
+
+  /// Whether a proxy in front must see the end of a request with these headers where this server
+  /// does. If not, what follows on the connection may have been smuggled past it.
+  static boolean hasOneEnd(Map<String, String> headers) {
+    var length = headers.get("content-length");
+    var coding = headers.get("transfer-encoding");
+    return headers.keySet().stream().allMatch(Request::isHeaderName)
+        && headers.values().stream().noneMatch(it -> it.contains("\n") || it.contains("\r"))
+        && (coding == null
+            ? length == null || length.matches("\\d{1,18}")
+            : length == null && coding.equals("chunked"));
+  }
+
+  /// In lower case.
+  static boolean isHeaderName(String name) {
+    return TOKEN.matcher(name).matches();
   }
 
   static Map<String, String> parameters(String query) throws S3Exception {

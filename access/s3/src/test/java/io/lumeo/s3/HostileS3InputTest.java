@@ -48,6 +48,25 @@ class HostileS3InputTest {
   }
 
   @Test
+  void aRequestThatAProxyCouldEndElsewhereIsKnown() {
+    assertThat(
+            List.of(
+                Map.of("host", "a"),
+                Map.of("content-length", "5"),
+                Map.of("transfer-encoding", "chunked")))
+        .allMatch(Request::hasOneEnd);
+    assertThat(
+            List.of(
+                Map.of("content-length", "5", "transfer-encoding", "chunked"),
+                Map.of("content-length", "0,5"),
+                Map.of("content-length", "+5"),
+                Map.of("transfer-encoding", "identity,chunked"),
+                Map.of("transfer-encoding ", "chunked"),
+                Map.of("note", "a\nContent-Length: 5")))
+        .noneMatch(Request::hasOneEnd);
+  }
+
+  @Test
   void aRangeStaysInsideItsObject() throws IOException {
     assertThat(ByteRange.requested("bytes=4-9999999999999999999", 10))
         .hasValue(new ByteRange(4, 6));
