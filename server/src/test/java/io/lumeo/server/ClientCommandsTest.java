@@ -10,6 +10,7 @@ import io.lumeo.cluster.network.AdminClient;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -122,6 +123,27 @@ class ClientCommandsTest {
 
     assertThat(inner.resolve("escaped")).exists();
     assertThat(folder.resolve("escaped")).doesNotExist();
+  }
+
+  @Test
+  void aDownloadFollowsNoPlantedLinkAndKeepsAPrivateFilePrivate() throws Exception {
+    var shared = Files.createDirectory(folder.resolve("shared"));
+    Files.createSymbolicLink(shared.resolve("planted"), Path.of("/dev/null"));
+    var secret = Files.createFile(shared.resolve("secret"));
+    var onlyOwner = PosixFilePermissions.fromString("rw-------");
+    Files.setPosixFilePermissions(secret, onlyOwner);
+    Files.createSymbolicLink(shared.resolve("link"), secret);
+    cluster.lumeo("client upload DIR/two planted");
+
+    assertThat(cluster.refused(ExitCode.USAGE, "client download planted DIR/shared --yes"))
+        .contains("no plain file");
+    assertThat(cluster.refused(ExitCode.USAGE, "client download planted DIR/shared/link --yes"))
+        .contains("is a link");
+    cluster.lumeo("client download planted /dev/null");
+    cluster.lumeo("client download planted DIR/shared/secret --yes");
+
+    assertThat(secret).hasContent("two");
+    assertThat(Files.getPosixFilePermissions(secret)).isEqualTo(onlyOwner);
   }
 
   private static void asks(String command) {

@@ -12,7 +12,6 @@ import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.files.Flaw;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -136,7 +135,7 @@ public final class ClientCommands {
                 return found;
               }
               var local = FileNames.local(found, target);
-              if (Files.isRegularFile(local)) {
+              if (FileNames.holdsData(local)) {
                 console.requireConsent(yes, local + " will be overwritten");
               }
               try (var transfer = transfer(options, files)) {

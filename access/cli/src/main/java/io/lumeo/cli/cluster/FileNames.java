@@ -7,10 +7,15 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileVersion;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 
 /// How people name the files of a cluster: by id, or by a path that may begin with `/`.
 final class FileNames {
+  // Of a file's mode, as in inode(7).
+  private static final int KIND_BITS = 0xF000;
+  private static final int BLOCK_DEVICE = 0x6000;
+
   private FileNames() {}
 
   static boolean isId(String name) {
@@ -50,8 +55,13 @@ final class FileNames {
     return path.isEmpty() || path.endsWith("/") ? path + source.getFileName() : path;
   }
 
-  /// Where a download goes. Others chose the file's path, so only a plain last name is taken of it.
+  /// Where a download goes. Others chose the file's path, so only a plain last name is taken of it,
+  /// and never one that leads on to a device or another file.
   static Path local(FileVersion file, Path target) throws StorageException {
+    if (Files.isSymbolicLink(target) && Files.isRegularFile(target)) {
+      throw new StorageException.InvalidArgument(
+          target + " is a link, and would be replaced; name the file itself, or - for the output");
+    }
     if (!Files.isDirectory(target)) {
       return target;
     }
@@ -60,6 +70,19 @@ final class FileNames {
       throw new StorageException.InvalidArgument(
           "file %s has no name that a file here can have; give one".formatted(file.path()));
     }
-    return target.resolve(name);
+    var local = target.resolve(name);
+    if (Files.exists(local, LinkOption.NOFOLLOW_LINKS)
+        && !Files.isRegularFile(local, LinkOption.NOFOLLOW_LINKS)) {
+      throw new StorageException.InvalidArgument(
+          local + " is there already, and is no plain file; give the download another name");
+    }
+    return local;
+  }
+
+  /// Whether it is a file or a disk, whose content a download destroys.
+  static boolean holdsData(Path local) throws IOException {
+    return Files.isRegularFile(local)
+        || (Files.exists(local)
+            && ((int) Files.getAttribute(local, "unix:mode") & KIND_BITS) == BLOCK_DEVICE);
   }
 }

@@ -22,9 +22,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 
 /// Carries one file between this machine and a cluster, with a progress bar. Until it is closed,
@@ -87,7 +89,8 @@ final class Transfer implements AutoCloseable {
     }
   }
 
-  /// A device or pipe is written as it is; a file appears when it is whole and durable.
+  /// A device or pipe is written as it is; a file appears when it is whole and durable, and
+  /// has no permission that the one before it lacked.
   void download(FileVersion file, Path target) throws IOException {
     if (Files.exists(target) && !Files.isRegularFile(target)) {
       try (var out = Files.newOutputStream(target, StandardOpenOption.WRITE)) {
@@ -96,9 +99,13 @@ final class Transfer implements AutoCloseable {
       return;
     }
     var partial = target.resolveSibling(".lumeo-" + UUID.randomUUID() + ".part");
+    var mode =
+        Files.exists(target)
+            ? Files.getPosixFilePermissions(target)
+            : PosixFilePermissions.fromString("rw-rw-rw-");
+    var anew = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     try {
-      try (var out =
-          FileChannel.open(partial, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      try (var out = FileChannel.open(partial, anew, PosixFilePermissions.asFileAttribute(mode))) {
         copy(file, Channels.newOutputStream(out));
         out.force(false);
       }
