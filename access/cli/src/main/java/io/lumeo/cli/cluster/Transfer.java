@@ -89,8 +89,8 @@ final class Transfer implements AutoCloseable {
     }
   }
 
-  /// A device or pipe is written as it is; a file appears when it is whole and durable, and
-  /// has no permission that the one before it lacked.
+  /// A device or pipe is written as it is; a file appears when it is whole and durable, and has no
+  /// permission that the one before it lacked.
   void download(FileVersion file, Path target) throws IOException {
     if (Files.exists(target) && !Files.isRegularFile(target)) {
       try (var out = Files.newOutputStream(target, StandardOpenOption.WRITE)) {

@@ -29,8 +29,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It cannot talk to the first cluster. It has an authority of its own, so each refuses the other's
 /// certificates; it listens on loopback; and the restore forgets the datanodes that it has not
-// heard.
-
+/// heard.
 public final class Drill {
   /// Only a hang exceeds it.
   private static final Duration PATIENCE = Duration.ofMinutes(30);
