@@ -9,6 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import java.util.regex.Pattern;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -20,6 +23,7 @@ import org.junit.jupiter.api.TestFactory;
 
 /// The arrows of ARCHITECTURE.md: which package may know which.
 class LayersTest {
+  private static final Pattern MODULE = Pattern.compile("io\\.lumeo\\.(cluster\\.)?\\w+");
 
   /// What the agent wires: everything of `manage` but the drivers. Its three packages know one
   /// another.
@@ -332,7 +336,20 @@ class LayersTest {
 
   @Test
   void modulesHaveNoCycles() {
-    slices().matching("io.lumeo.(*)..").should().beFreeOfCycles().check(Production.CLASSES);
+    var modules =
+        new SliceAssignment() {
+          @Override
+          public SliceIdentifier getIdentifierOf(JavaClass type) {
+            var module = MODULE.matcher(type.getPackageName());
+            return module.lookingAt() ? SliceIdentifier.of(module.group()) : SliceIdentifier.ignore();
+          }
+
+          @Override
+          public String getDescription() {
+            return "modules";
+          }
+        };
+    slices().assignedFrom(modules).should().beFreeOfCycles().check(Production.CLASSES);
   }
 
   @Test
