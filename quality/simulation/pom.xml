@@ -27,10 +27,6 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>files</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
       <artifactId>gateway</artifactId>
     </dependency>
     <dependency>

@@ -2,6 +2,7 @@ import org.jspecify.annotations.NullMarked;
 
 /// The files of a cluster over the protocol of S3, and its access keys.
 @NullMarked
+@SuppressWarnings("module") // the digit is no version
 module io.lumeo.s3 {
   requires transitive io.lumeo.accounts;
   requires transitive io.lumeo.cluster.files;

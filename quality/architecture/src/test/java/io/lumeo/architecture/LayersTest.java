@@ -11,11 +11,11 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
-import java.util.regex.Pattern;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -341,7 +341,9 @@ class LayersTest {
           @Override
           public SliceIdentifier getIdentifierOf(JavaClass type) {
             var module = MODULE.matcher(type.getPackageName());
-            return module.lookingAt() ? SliceIdentifier.of(module.group()) : SliceIdentifier.ignore();
+            return module.lookingAt()
+                ? SliceIdentifier.of(module.group())
+                : SliceIdentifier.ignore();
           }
 
           @Override

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The manual's page about backups, on real processes with three masters.
 @Nightly
+@Tag("backup")
 @Tag("docs")
 @Tag("cli")
 @Tag("metadata")

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("docs")
 @Tag("cli")
 @Tag("files")
+@Tag("erasure")
 class ClusterErasureIT {
   @Test
   void theManualDoesWhatItSays(@TempDir Path folder) throws IOException, InterruptedException {

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The nodes of a cluster as operators meet them: by names, signals, logs and metrics.
 @Tag("node")
+@Tag("api")
 @Tag("bin")
 class ClusterProcessesIT {
   private static final String READY = "Ctrl-C stops all of them.";

@@ -39,6 +39,9 @@ public final class Census {
   private long highestDecision;
   private long highestPid;
 
+  /// Creates an empty one.
+  public Census() {}
+
   /// Takes all that one datanode has said, once.
   public void add(
       DatanodeStatus status, DatanodeRequest.Highest highest, List<ReplicaReport> reports) {
