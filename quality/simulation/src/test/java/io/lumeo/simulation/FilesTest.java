@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.cluster.files.Draft;
 import io.lumeo.cluster.files.FileClient;
 import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
@@ -194,6 +196,59 @@ class FilesTest {
 
     assertThatThrownBy(() -> cluster.await(clients.read(OTHER, head("f"))))
         .hasMessageContainingAll(replicas.toArray(String[]::new));
+  }
+
+  @Test
+  void aLostSegmentIsNotWrittenAgain() throws ClusterException {
+    put(ONE, "lost", 10);
+    cluster.await(clients.on(ONE, FileClient::release));
+    destroyReplicas(segmentOf(head("lost").id()));
+    cluster.run(Duration.ofSeconds(20));
+    long start = cluster.clock.nanos();
+
+    var bytes = put(OTHER, "next", 10);
+
+    assertThat(Duration.ofNanos(cluster.clock.nanos() - start)).isLessThan(Duration.ofSeconds(1));
+    assertThat(cluster.await(clients.read(ONE, head("next")))).isEqualTo(bytes);
+  }
+
+  @Test
+  void aSegmentThatWasLostWhileOpenGoesWithItsFilesAndHoldsUpNoBackup() throws ClusterException {
+    put(ONE, "lost", 10);
+    var segment = segmentOf(head("lost").id());
+    cluster.kill(ONE);
+    destroyReplicas(segment);
+    cluster.runUntil(
+        "it is lost",
+        () ->
+            cluster.state().extent(segment.slot().pid()).orElseThrow().phase()
+                == Extent.Phase.LOST);
+
+    cluster.call(new FileRequest.Change(1, new FileChange.Purge(head("lost").id())));
+    cluster.call(new FileRequest.Collect());
+
+    assertThat(totals().segments()).isZero();
+    cluster.call(new AdminRequest.Backup("weekly", true, 0));
+  }
+
+  @Test
+  void aWriterLetsGoOfASegmentThatIsLostUnderIt() throws ClusterException {
+    put(ONE, "lost", 10);
+    var segment = segmentOf(head("lost").id());
+    destroyReplicas(segment);
+
+    var bytes = put(ONE, "next", 10);
+    cluster.await(clients.on(ONE, FileClient::release));
+
+    assertThat(cluster.state().lease(Segment.volume(segment.id()))).isEmpty();
+    assertThat(cluster.await(clients.read(OTHER, head("next")))).isEqualTo(bytes);
+  }
+
+  private void destroyReplicas(Segment segment) {
+    var nodes = segment.slot().current().stream().map(Replica::node).toList();
+    nodes.forEach(cluster::kill);
+    nodes.forEach(node -> cluster.replaceDisk(node, 0));
+    nodes.forEach(cluster::start);
   }
 
   private Draft draftOf(String gateway, byte[] bytes) throws ClusterException {

@@ -40,6 +40,9 @@ final class SegmentWriter {
 
     boolean retired;
 
+    /// Whether a span had to go elsewhere. Its write may never end, and a flush with it.
+    boolean failed;
+
     /// Whether a span has been stored since the last look.
     boolean used;
 
@@ -150,6 +153,7 @@ final class SegmentWriter {
 
     private CompletableFuture<FileRequest.Changed> elsewhere(Held held, ClusterException failure) {
       failedSegment = held.id;
+      held.failed = true;
       retire(held);
       return again(failure);
     }
@@ -192,7 +196,7 @@ final class SegmentWriter {
           return Done.DONE;
         }),
         failure -> {
-          detach(id, volume);
+          forget(id, volume.detach());
           return failedFuture(failure);
         });
   }
@@ -228,14 +232,14 @@ final class SegmentWriter {
 
   private void detachIfDone(Held held) {
     if (held.retired && held.pending == 0) {
-      detach(held.id, held.volume);
+      forget(held.id, held.failed ? held.volume.abandon() : held.volume.detach());
     }
   }
 
-  /// If it fails the lease has ended, which is all that was wanted.
-  private void detach(long id, AttachedVolume volume) {
+  /// If `detached` fails the lease has ended, which is all that was wanted.
+  private void forget(long id, CompletableFuture<Done> detached) {
     around.background(
         Surroundings.andFinally(
-            volume.detach(), () -> requireNonNull(attached.remove(id)).complete(Done.DONE)));
+            detached, () -> requireNonNull(attached.remove(id)).complete(Done.DONE)));
   }
 }

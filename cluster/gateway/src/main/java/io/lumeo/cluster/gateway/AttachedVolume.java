@@ -183,6 +183,12 @@ public final class AttachedVolume {
     return around.onLoop(() -> --users == 0 ? leave() : Surroundings.done());
   }
 
+  /// Ends all attachments and gives the lease back without a flush: changes that were not flushed
+  /// may be lost. Unlike [#detach] it does not wait for datanodes that take nothing.
+  public CompletableFuture<Done> abandon() {
+    return around.onLoop(this::giveBack);
+  }
+
   Geometry geometry() {
     return around.geometry();
   }
@@ -223,15 +229,14 @@ public final class AttachedVolume {
   /// Flushes, closes and gives the lease back; completes when that is done or has failed.
   CompletableFuture<Done> leave() {
     leaving = true;
-    var detached =
+    return around.then(drain(List.of()), _ -> giveBack());
+  }
+
+  private CompletableFuture<Done> giveBack() {
+    lease.giveUp(
         new ClusterException(
-            Code.LEASE_LOST, "volume %s is detached; connect again".formatted(name));
-    return around.then(
-        drain(List.of()),
-        _ -> {
-          lease.giveUp(detached);
-          return lease.released();
-        });
+            Code.LEASE_LOST, "volume %s is detached; connect again".formatted(name)));
+    return lease.released();
   }
 
   /// Called once a heartbeat. Idle extents are closed, but not the last, which is the witness of

@@ -7,6 +7,7 @@ import io.lumeo.cluster.metadata.FileState;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.Segment;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -120,12 +121,14 @@ final class FileCollector {
     files().sparse(true).forEach(id -> changes.add(new FileChange.DropSegment(id)));
     for (var unsealed : files().unsealed()) {
       long id = unsealed.segment().id();
-      if (unsealed.busy() || offers.isOffered(id)) {
+      if (term.state().lease(Segment.volume(id)).isPresent() || offers.isOffered(id)) {
         continue;
       }
+      // An empty one does not wait for its recovery, which never ends if its replicas are gone.
       if (unsealed.empty()) {
         changes.add(new FileChange.DropSegment(id));
-      } else if (unsealed.full() || unsealed.sparse() || waitsToBeCoded(unsealed)) {
+      } else if (!unsealed.busy()
+          && (unsealed.full() || unsealed.sparse() || waitsToBeCoded(unsealed))) {
         changes.add(new FileChange.SealSegment(id));
       }
     }

@@ -31,7 +31,7 @@ final class FileService {
     this.term = term;
     this.coder = coder;
     this.mending = mending;
-    offers = new SegmentOffers(term);
+    offers = new SegmentOffers(term, mending);
     collector = new FileCollector(term, offers);
     if (!term.state().files().isEmpty()) {
       collector.start();

@@ -14,14 +14,16 @@ import java.util.concurrent.CompletableFuture;
 /// double work: safety rests on leases and on the state machine.
 final class SegmentOffers {
   private final Term term;
+  private final Mending mending;
 
   /// Until when each is somebody's, in nanoseconds.
   private final Map<Long, Long> toWriters = new HashMap<>();
 
   private final Map<Long, Long> toCompactors = new HashMap<>();
 
-  SegmentOffers(Term term) {
+  SegmentOffers(Term term, Mending mending) {
     this.term = term;
+    this.mending = mending;
   }
 
   /// One that an earlier writer has left, so that short-lived writers share segments too.
@@ -33,6 +35,7 @@ final class SegmentOffers {
           && !candidate.sparse()
           && segment.redundancy().equals(request.redundancy())
           && segment.slot().current().stream().noneMatch(Replica::down)
+          && !mending.isLost(segment.slot().pid())
           && !request.avoid().contains(segment.id())
           && !isOffered(segment.id())) {
         return completedFuture(offer(segment.id()));
