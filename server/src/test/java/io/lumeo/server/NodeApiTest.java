@@ -83,6 +83,8 @@ class NodeApiTest {
         List.of("recovery/start", "rebalance/start", "rebalance/stop", "gc/run", "raft/compact")) {
       assertThat(admin(follower, "POST", "/api/v1/" + action)).as(action).startsWith("200");
     }
+    assertThat(node(follower).dataFolder().resolve("metadata"))
+        .isDirectoryContaining("glob:**/snapshot.*");
     assertThat(admin(DATANODE, "POST", "/api/v1/wal/cleanup"))
         .startsWith("200")
         .contains("\"used_bytes\":262144");

@@ -7,6 +7,7 @@ import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -61,6 +62,10 @@ final class LoopStateMachine extends BaseStateMachine {
     super.initialize(server, group, storage);
     snapshots.init(storage);
     reinitialize();
+  }
+
+  Path snapshotFolder() {
+    return snapshots.draft().resolveSibling("");
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -209,6 +210,11 @@ final class RatisLog implements Consensus.Log {
         throw notLeader(e);
       }
     });
+  }
+
+  @Override
+  public Path snapshots() {
+    return machine.snapshotFolder();
   }
 
   @Override

@@ -53,5 +53,8 @@ public interface Consensus {
     ///
     /// @return the index of the last entry that the snapshot covers
     CompletableFuture<Long> compact();
+
+    /// The folder of its snapshots.
+    Path snapshots();
   }
 }

@@ -14,6 +14,7 @@ import io.lumeo.storage.RetryWindow;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -67,7 +68,23 @@ record RaftStart(
 
   private Opened openAsItIs(Consensus consensus) throws IOException {
     var state = new MasterStateMachine(Geometry.STANDARD);
-    return new Opened(consensus.open(loop, credentials, settings, state), state);
+    var log = consensus.open(loop, credentials, settings, state);
+    linkMetadata(log.snapshots());
+    return new Opened(log, state);
+  }
+
+  /// Operators look for the state in `metadata`, beside `raft`; Ratis keeps it deep within that.
+  private void linkMetadata(Path snapshots) {
+    var folder = configuration.dataFolder().toAbsolutePath();
+    var link = folder.resolve("metadata");
+    try {
+      if (Files.notExists(link)) {
+        Files.deleteIfExists(link); // one that leads nowhere
+        Files.createSymbolicLink(link, folder.relativize(snapshots.toAbsolutePath()));
+      }
+    } catch (IOException e) {
+      LOG.log(Level.WARNING, "cannot link " + link + " to the snapshots; nothing needs it", e);
+    }
   }
 
   private List<String> others() {
