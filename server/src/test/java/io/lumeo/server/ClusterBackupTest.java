@@ -10,6 +10,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.backup.Folders;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
@@ -66,6 +67,8 @@ class ClusterBackupTest {
       assertThat(cluster.lumeo("cluster restore --no-wait")).contains("datanode-2 has not told");
       assertThat(cluster.refused(ExitCode.USAGE, "cluster restore --without datanode-2"))
           .contains("--yes");
+      cluster.lumeo("cluster restore --without datanode-9 --yes --no-wait");
+      assertThat(JoinToken.parse(cluster.lumeo("cluster token datanode")).secret()).isNotEmpty();
       cluster.nodes().start("datanode-2");
       assertThat(cluster.lumeo("cluster restore"))
           .containsPattern("db +1 +0")
