@@ -200,6 +200,20 @@ tests:
             exp_annotations:
               summary: "Disk d of n1 has failed"
               description: "Its replicas are made again elsewhere. Replace it."
+  - name: "SnapshotClockLow"
+    interval: 30s
+    input_series:
+      - {series: 'lumeofs_disk_snapshot_ticks_left{cluster="a",node="n1",disk="d"}', values: 999999x60}
+      - {series: 'lumeofs_disk_snapshot_ticks_left{cluster="a",node="n2",disk="d"}', values: 1000000x60}
+    alert_rule_test:
+      - {eval_time: 270s, alertname: SnapshotClockLow, exp_alerts: []}
+      - eval_time: 300s
+        alertname: SnapshotClockLow
+        exp_alerts:
+          - exp_labels: {cluster: "a", node: "n1", disk: "d", severity: "warning"}
+            exp_annotations:
+              summary: "Disk d of n1 is near the end of its snapshot clock"
+              description: "At 0 it refuses the first write after a snapshot. Decommission the datanode, and let it join again with empty disks."
   - name: "ReplicasDamaged"
     interval: 30s
     input_series:

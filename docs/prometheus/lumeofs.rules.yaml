@@ -99,6 +99,14 @@ groups:
         annotations:
           summary: "Disk {{ $labels.disk }} of {{ $labels.node }} has failed"
           description: "Its replicas are made again elsewhere. Replace it."
+      - alert: SnapshotClockLow
+        expr: lumeofs_disk_snapshot_ticks_left < 1000000
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Disk {{ $labels.disk }} of {{ $labels.node }} is near the end of its snapshot clock"
+          description: "At 0 it refuses the first write after a snapshot. Decommission the datanode, and let it join again with empty disks."
       - alert: ReplicasDamaged
         expr: lumeofs_damaged_chunks > 0
         for: 15m

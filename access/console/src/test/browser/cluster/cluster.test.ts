@@ -49,6 +49,26 @@ test('the page tells of a stopped datanode, and its button begins and ends maint
   await visit.end();
 });
 
+test('datanodes stand in their zones, and what is being healed is listed', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'viewer', DESK);
+  const { page } = visit;
+  // A real copy is over too soon to be looked at, so one is put into the real answer.
+  const real = await api<Cluster>('GET', `/systems/${name}/cluster`);
+  const copies = [{ pid: 7, target: 'datanode-2', purpose: 'repair', copiedBytes: 1024, remainingBytes: 3072 }];
+  await page.route(`**/api/v1/systems/${name}/cluster`, (route) => route.fulfill({ json: { ...real, healing: { ...real.healing, degraded: 987, copies } } }));
+
+  await visit.go(`/clusters/${name}`);
+  for (const number of ['1', '2', '3']) {
+    const zone = page.getByRole('region', { name: `Datanodes in zone-${number}` });
+    await zone.getByRole('listitem', { name: `datanode-${number}` }).waitFor();
+    expect(await zone.getByRole('listitem', { name: 'datanode-' }).count()).toBe(1);
+  }
+  const healing = page.getByRole('region', { name: 'Healing' });
+  expect(await healing.textContent()).toContain('Lacking a replica987');
+  expect(await healing.getByRole('progressbar', { name: 'Extent 7 to datanode-2, 3 KiB to go' }).getAttribute('value')).toBe('1024');
+  await visit.end();
+});
+
 test('a volume says what it costs, and its dialog what deleting it would free', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'administrator', DESK);
   const { page } = visit;

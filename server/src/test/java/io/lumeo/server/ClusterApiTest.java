@@ -7,7 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.operations.ConfigurationFile;
 import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -15,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
@@ -200,6 +203,42 @@ class ClusterApiTest {
     cluster.awaitUnused("single");
     cluster.lumeo("volume delete single --now --yes");
     cluster.awaitHealthy();
+  }
+
+  @Test
+  void aDiskThatCannotBeOpenedAtTheStartIsTold(@TempDir Path folder) throws Exception {
+    var node = cluster.nodes().layout().node("datanode-1");
+    var role = (NodeConfiguration.DatanodeRole) node.role();
+    var sound = role.disks().getFirst();
+    var noFolder = Files.createFile(folder.resolve("file")).resolve("disk");
+    var broken = Records.with(sound, Map.of("name", "disk-2", "folder", noFolder));
+
+    cluster.nodes().stop(node.id());
+    cluster
+        .nodes()
+        .start(Records.with(node, "role", Records.with(role, "disks", List.of(sound, broken))));
+
+    eventually(() ->
+        api.list("/alerts?state=firing").stream()
+            .filter(alert -> "DiskFailed".equals(alert.get("rule")))
+            .anyMatch(alert -> alert.toString().contains("datanode-1/disk-2")));
+    assertThat(cluster.run("cluster status").output()).contains("(it cannot be opened: ");
+    restart(node.id());
+    cluster.awaitHealthy();
+    eventually(() -> !firing().contains("DiskFailed"));
+  }
+
+  @Test
+  void theForecastAndTheReportTellOfTheCluster() throws Exception {
+    cluster.lumeo("volume create ledger 1G -O replicas=3,thick");
+    cluster.administration().scan();
+
+    assertThat(cluster.lumeo("forecast"))
+        .containsPattern("cluster +pool +data +[\\d.]+ GiB +96 GiB");
+    assertThat(cluster.lumeo("report"))
+        .containsPattern("\\| pool \\| cluster \\| [\\d.]+ GiB of 96 GiB")
+        .contains("| pool/ledger | thick | 1 GiB |", "it takes 3 GiB of the cluster");
+    cluster.lumeo("volume delete ledger --now --yes");
   }
 
   private void restart(String node) throws IOException {

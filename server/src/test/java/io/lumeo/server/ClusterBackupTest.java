@@ -11,10 +11,15 @@ import io.lumeo.cluster.backup.Folders;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Timeouts;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -25,6 +30,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -44,6 +50,8 @@ class ClusterBackupTest {
       cluster.refused(ExitCode.NOT_FOUND, "cluster restore");
       var archive = Path.of(cluster.lumeo("cluster backup DIR/metadata").strip());
       cluster.write("db", 0, 2);
+      revokeAndAwait(cluster, "alice");
+      upload(cluster);
       for (var name : List.of("new", "junk")) {
         cluster.lumeo("volume create %s 1G -O replicas=2".formatted(name));
       }
@@ -62,6 +70,7 @@ class ClusterBackupTest {
       assertThatThrownBy(() -> cluster.nodes().start("master-1"))
           .hasMessageContaining("a state of its own");
       Folders.delete(master.resolve("raft"));
+      Files.deleteIfExists(revocations(cluster, "master-1"));
       cluster.nodes().start("master-1");
 
       assertThat(cluster.lumeo("cluster restore --no-wait")).contains("datanode-2 has not told");
@@ -72,11 +81,13 @@ class ClusterBackupTest {
       cluster.nodes().start("datanode-2");
       assertThat(cluster.lumeo("cluster restore"))
           .containsPattern("db +1 +0")
+          .contains("may have got files since the backup, and take no more: 1")
           .containsPattern(made + " +1 GiB +256 KiB +a volume");
       assertThat(cluster.lumeo("cluster status")).contains("has found 2 extents");
       assertThat(cluster.read("db", 0)).isEqualTo(2);
       assertThat(cluster.read("monday", 0)).isEqualTo(1);
       assertThat(download(cluster)).isEqualTo(TEXT);
+      revokeAndAwait(cluster, "bob"); // the masters count one again, as the datanode does
       cluster.lumeo("cluster adopt %s again".formatted(made));
       assertThat(cluster.read("again", EXTENT)).isEqualTo(3);
       assertThat(cluster.refused(ExitCode.USAGE, "cluster discard " + junk)).contains("--yes");
@@ -149,6 +160,53 @@ class ClusterBackupTest {
       assertThat(folder.resolve("dr_report.txt")).content().contains("FAILED: " + child);
       assertThat(folder).isDirectoryNotContaining("glob:**/drill*");
     }
+  }
+
+  @Test
+  @Nightly
+  void aBackupDoesWithoutAsManyFragmentsAsAStripeCanLose() throws Exception {
+    try (var cluster = ClusterFixture.start(folder, 1, 3);
+        var admin = AdminClient.open(cluster.nodes().credentials())) {
+      Files.writeString(folder.resolve("notes"), "coded ".repeat(BLOCK / 3));
+      cluster.lumeo("client rule archive/ --coding 2+1");
+      cluster.lumeo("client upload DIR/notes archive/");
+      var master = admin.masters().getFirst();
+      long id;
+      try (var files = ClusterFiles.open(admin)) {
+        id = files.head("archive/notes").orElseThrow().id();
+      }
+      await()
+          .until(() -> {
+            admin.call(master, new FileRequest.SealForCoding(), Timeouts.HANG);
+            return admin.call(master, new FileRequest.GetHealth(id), Timeouts.HANG).codedBytes()
+                > 0;
+          });
+      var located = admin.call(master, new FileRequest.Locate(id, 0), Timeouts.HANG);
+      var fragments = Objects.requireNonNull(located.segments().getFirst().stripe()).fragments();
+
+      cluster.nodes().stop(fragments.getFirst().current().getFirst().node());
+      var backup = cluster.lumeo("cluster backup --data DIR/data").strip().lines().toList();
+
+      assertThat(extents(Path.of(backup.getLast()))).hasSize(2);
+      assertThat(LumeoInProcess.run("cluster drill DIR/data --report DIR/report", folder).output())
+          .contains("read 1 files", "passed");
+
+      cluster.nodes().stop(fragments.getLast().current().getFirst().node());
+      assertThat(cluster.run("cluster backup --data DIR/other").output())
+          .contains("no backup was taken");
+    }
+  }
+
+  private static void revokeAndAwait(ClusterFixture cluster, String name) throws IOException {
+    try (var admin = AdminClient.open(cluster.nodes().credentials())) {
+      admin.call(new AdminRequest.Revoke(new Peer(Peer.Role.ADMIN, name)));
+    }
+    var file = revocations(cluster, "datanode-1");
+    await().until(() -> Files.exists(file) && Files.readString(file).contains(name));
+  }
+
+  private static Path revocations(ClusterFixture cluster, String node) {
+    return cluster.nodes().layout().node(node).certificates().resolve("revoked");
   }
 
   private static boolean holds(ClusterFixture cluster, String node, long pid) throws IOException {

@@ -27,7 +27,7 @@ class ClusterInTheReadmeIT {
   void aFileSystemLosesNothingWhileOneProcessOfEachKindIsKilled(@TempDir Path scratch)
       throws Exception {
     var readme = Document.read(Repository.path(Path.of("README.md"))).section("A cluster", true);
-    assertThat(readme.script()).contains("lumeo cluster up", "kill -9", "cmp ");
+    assertThat(readme.script()).contains("lumeo cluster up", "read_bytes_total", "kill -9", "cmp ");
 
     new PageRunner(scratch).run(readme);
   }

@@ -95,8 +95,12 @@ final class CodedFiles {
     return id;
   }
 
-  void seal() throws ClusterException {
+  void release() throws ClusterException {
     cluster.await(onLoop(client::release));
+  }
+
+  void seal() throws ClusterException {
+    release();
     cluster.call(new FileRequest.SealForCoding());
   }
 

@@ -8,6 +8,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.Span;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.testing.SeededTest;
@@ -179,6 +180,29 @@ class RestoreTest {
         .singleElement()
         .asString()
         .startsWith("file-");
+  }
+
+  @SeededTest(seeds = 2, nightly = 20)
+  void aSegmentThatGotFilesSinceIsToldOfAndNotWrittenAgain(Random random) throws IOException {
+    var it = new CodedFiles(random, 3, new Redundancy.Coding(2, 1, Duration.ofDays(1), 0));
+    long kept = it.upload(8);
+    long segment = it.segment(kept).id();
+    if (random.nextBoolean()) {
+      it.release();
+    }
+    var backup = it.cluster.backUp("b", false);
+    long lost = it.upload(8);
+    assertThat(it.segment(lost).id()).isEqualTo(segment);
+    it.uploaded.remove(lost);
+
+    it.cluster.restore(backup);
+    it.cluster.runUntil("the masters are restored", () -> it.cluster.state().isRestored());
+    it.cluster.runUntil("it is sealed", () -> it.cluster.state().files().unsealed().isEmpty());
+
+    assertThat(it.cluster.call(REPORT).volumes())
+        .containsExactly(new RestoreReport.Changed(Segment.volume(segment), 1, 0));
+    assertThat(it.segment(it.upload(8)).id()).isNotEqualTo(segment);
+    it.assertReadable();
   }
 
   private static void finishWithout(Scenario it, String... datanodes) throws ClusterException {

@@ -3,6 +3,7 @@ package io.lumeo.cli.cluster;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.time.temporal.ChronoUnit;
@@ -44,12 +45,18 @@ final class RestoreText {
       return;
     }
     printer.line("the masters were restored at " + finishedAt.truncatedTo(ChronoUnit.SECONDS));
-    if (!report.volumes().isEmpty()) {
-      printer.table(report.volumes(), VOLUMES);
+    var volumes = report.volumes().stream().filter(it -> !Segment.isHidden(it.name())).toList();
+    if (!volumes.isEmpty()) {
+      printer.table(volumes, VOLUMES);
     }
     if (report.volumes().stream().anyMatch(volume -> volume.missingExtents() > 0)) {
       printer.line(
           "what misses extents was deleted or rolled back since the backup, or has lost its datanodes");
+    }
+    if (volumes.size() < report.volumes().size()) {
+      printer.line(
+          "segments that may have got files since the backup, and take no more: %d; upload such files again"
+              .formatted(report.volumes().size() - volumes.size()));
     }
     report.missingFiles().forEach(path -> printer.line("missing file: " + Words.printable(path)));
     if (!report.found().isEmpty()) {

@@ -8,6 +8,7 @@ import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.Stripe;
 import io.lumeo.storage.DurableFiles;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Progress;
@@ -24,8 +25,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -47,6 +50,7 @@ public final class DataBackupWriter {
   private final String id = UUID.randomUUID().toString();
   private final TreeMap<Long, SavedExtent> extents = new TreeMap<>();
   private final SortedMap<String, String> sums = new TreeMap<>();
+  private final Set<Long> leftOut = new HashSet<>();
   private List<ClusterStatus.Datanode> datanodes = List.of();
   private long renewedNanos;
   private int linkedExtents;
@@ -63,7 +67,8 @@ public final class DataBackupWriter {
   ///
   /// @throws ClusterException `REFUSED` while another is taken, `BUSY` if a volume cannot be
   ///   flushed
-  /// @throws StorageException.Failed if no datanode can give an extent
+  /// @throws StorageException.Failed if no datanode can give an extent, unless it is a fragment and
+  ///   enough others of its stripe are there
   public static BackupSummary take(AdminClient admin, Path folder, Progress progress)
       throws IOException {
     return new DataBackupWriter(admin, folder).run(progress);
@@ -100,7 +105,7 @@ public final class DataBackupWriter {
         renew();
       }
       if (previous == null || !link(previous, extent)) {
-        download(extent, savedAncestor(saved.state(), extent));
+        download(saved.state(), extent);
       }
     }
   }
@@ -159,7 +164,8 @@ public final class DataBackupWriter {
 
   /// Repair may have moved it since, so after its datanodes all others are asked. One that is
   /// behind refuses.
-  private void download(Extent extent, @Nullable SavedExtent parent) throws IOException {
+  private void download(ClusterState state, Extent extent) throws IOException {
+    var parent = savedAncestor(state, extent);
     var sources =
         datanodes.stream()
             .filter(ClusterStatus.Datanode::up)
@@ -178,9 +184,22 @@ public final class DataBackupWriter {
         renew();
       }
     }
-    throw new StorageException.Failed(
-        "no backup was taken, as extent %d cannot be read (%s); see 'lumeo cluster status'"
-            .formatted(extent.pid(), reasons.isEmpty() ? "no datanode is up" : reasons.getFirst()));
+    var why = reasons.isEmpty() ? "no datanode is up" : reasons.getFirst();
+    leftOut.add(extent.pid());
+    if (state.stripes().ofFragment(extent.pid()).filter(this::decodes).isEmpty()) {
+      throw new StorageException.Failed(
+          "no backup was taken, as extent %d cannot be read (%s); see 'lumeo cluster status'"
+              .formatted(extent.pid(), why));
+    }
+    LOG.log(
+        Level.WARNING,
+        "the backup goes on without fragment %d, which the others of its stripe stand for (%s)"
+            .formatted(extent.pid(), why));
+  }
+
+  private boolean decodes(Stripe stripe) {
+    return stripe.fragments().stream().filter(it -> leftOut.contains(it.pid())).count()
+        <= stripe.parity();
   }
 
   private void add(SavedExtent extent, String sha256) {

@@ -9,6 +9,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +50,30 @@ class RatisLogTest {
       assertThat(group.leader().ask(ReplicatedLog::status).members())
           .isEqualTo(group.members("a", "b", "c"));
       assertThat(until(() -> hintOfAFollower(group))).endsWith(".example:9000");
+    }
+  }
+
+  @Test
+  @Nightly
+  void fiveGoOnWithoutTwoOfTheirLeadersButNotWithoutThree() throws IOException {
+    try (var group = new RatisGroup(folder, "a", "b", "c", "d", "e")) {
+      group.commit("five", SMALL);
+      var first = group.leader().name();
+      group.stop(first);
+      group.commit("four", SMALL);
+      group.stop(group.leader().name());
+      group.commit("three", SMALL);
+      assertThat(group.agreed("three")).containsSubsequence("five", "four", "three");
+
+      var leader = group.leader();
+      group.stop(
+          group.running().stream().filter(it -> !it.equals(leader)).findAny().orElseThrow().name());
+      assertThat(failure(leader.ask(ReplicatedLog::confirmLeadership)).map(ClusterException::code))
+          .contains(ClusterException.Code.NOT_LEADER);
+
+      group.start(first);
+      group.commit("again", SMALL);
+      assertThat(group.agreed("again")).containsSubsequence("five", "four", "three", "again");
     }
   }
 

@@ -150,6 +150,16 @@ public final class Datanode implements Service {
 
   /// Creates a datanode that does nothing until [#start]. May be called from any thread.
   public Datanode(EventLoop loop, Network network, Settings settings, List<Disk> disks) {
+    this(loop, network, settings, disks, List.of());
+  }
+
+  /// The same for one that has disks that could not be opened, and reports them as failed.
+  public Datanode(
+      EventLoop loop,
+      Network network,
+      Settings settings,
+      List<Disk> disks,
+      List<DatanodeStatus.Disk> unopened) {
     this.loop = loop;
     this.network = network;
     this.settings = settings;
@@ -168,7 +178,7 @@ public final class Datanode implements Service {
     syncs = new Syncs(syncing);
     fragments = new Fragments(syncing);
     tiering = new Tiering(loop, geometry, table, placement, mover, scrubber);
-    reporter = new Reporter(loop, network, settings, table, placement);
+    reporter = new Reporter(loop, network, settings, table, placement, unopened);
   }
 
   /// Reads what the disks hold, and then begins to answer and to send heartbeats. Requests that

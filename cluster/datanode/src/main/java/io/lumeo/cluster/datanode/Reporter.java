@@ -14,7 +14,9 @@ import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Network;
 import java.lang.System.Logger.Level;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /// Tells the masters what is here: by heartbeats, and by reports when they ask.
 final class Reporter {
@@ -25,6 +27,7 @@ final class Reporter {
   private final MasterClient masters;
   private final ReplicaTable table;
   private final Placement placement;
+  private final List<DatanodeStatus.Disk> unopened;
   private final BlockCounts counts;
   private long incarnation;
   private long heartbeats;
@@ -38,12 +41,14 @@ final class Reporter {
       Network network,
       Datanode.Settings settings,
       ReplicaTable table,
-      Placement placement) {
+      Placement placement,
+      List<DatanodeStatus.Disk> unopened) {
     this.loop = loop;
     this.settings = settings;
     this.masters = new MasterClient(loop, network, settings.masters());
     this.table = table;
     this.placement = placement;
+    this.unopened = List.copyOf(unopened);
     this.counts = new BlockCounts(loop, table);
     this.heardNanos = loop.nanos();
   }
@@ -63,7 +68,7 @@ final class Reporter {
         incarnation,
         table.version(),
         thinBlocks * settings.geometry().blockBytes(),
-        table.disks().stream().map(ActiveDisk::status).toList(),
+        Stream.concat(table.disks().stream().map(ActiveDisk::status), unopened.stream()).toList(),
         placement.tier());
   }
 

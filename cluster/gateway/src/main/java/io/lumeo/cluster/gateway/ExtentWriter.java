@@ -230,6 +230,7 @@ final class ExtentWriter implements WriteSession.Listener {
     }
     var slot = slot();
     var full = slot.current().stream().map(Replica::node).toList();
+    long askedNanos = around.loop().nanos();
     around
         .loop()
         .when(
@@ -237,12 +238,23 @@ final class ExtentWriter implements WriteSession.Listener {
             _ -> tryAgain(),
             failure -> {
               switch (failure.code()) {
-                case BUSY -> makeRoom(0); // the master has waited before it said so
+                case BUSY -> makeRoomAgain(askedNanos);
                 case UNREACHABLE, NOT_LEADER ->
                     around.later(attempts + 1, () -> makeRoom(attempts + 1));
                 default -> tryAgain();
               }
             });
+  }
+
+  /// A master that moves the extent waits a heartbeat before it says that it is busy. One that is
+  /// being restored says so at once.
+  private void makeRoomAgain(long askedNanos) {
+    var pause = around.timings().heartbeat().dividedBy(2);
+    if (around.loop().nanos() - askedNanos < pause.toNanos()) {
+      around.loop().schedule(pause, () -> makeRoom(0));
+    } else {
+      makeRoom(0);
+    }
   }
 
   private void tryAgain() {

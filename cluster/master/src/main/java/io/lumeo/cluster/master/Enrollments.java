@@ -34,7 +34,7 @@ record Enrollments(Term term) {
   AdminRequest.Enrollments list(long knownRevocations) {
     var all = term.state().enrolled();
     return new AdminRequest.Enrollments(
-        all.stream().mapToLong(Enrolled::revocations).sum() > knownRevocations ? all : List.of(),
+        Enrolled.digest(all) == knownRevocations ? List.of() : all,
         members().stream().map(ReplicatedLog.Member::address).toList());
   }
 

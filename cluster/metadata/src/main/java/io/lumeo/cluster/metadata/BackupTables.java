@@ -40,6 +40,11 @@ final class BackupTables {
     return pid <= heldPid || (extent != null && extent.nodes().contains(node));
   }
 
+  /// Whether the restore has told of the volume of this name.
+  boolean hasChanged(String volume) {
+    return changed.stream().anyMatch(it -> it.name().equals(volume));
+  }
+
   /// The found extents by [FoundExtent#group].
   SortedMap<String, List<FoundExtent>> groups() {
     return found.values().stream()

@@ -32,6 +32,7 @@ public final class FileState {
   ///
   /// @param busy whether it has a lease, or is being recovered after one
   /// @param sparse whether it is empty or mostly garbage
+  /// @param full also if a restore has found that it may have bytes beyond its end
   /// @param writtenAt when it last got a span
   public record Unsealed(
       Segment segment,
@@ -244,7 +245,7 @@ public final class FileState {
         tables.leases.containsKey(row.volume()) || !volume(row).active.isEmpty(),
         row.spans.isEmpty(),
         row.isSparse(tables.geometry),
-        row.isFull(tables.geometry),
+        row.isFull(tables.geometry) || tables.backups.hasChanged(row.volume()),
         row.writtenAt);
   }
 

@@ -79,6 +79,7 @@ public final class Settlement {
     dropAbsentDatanodes();
     tables.volumes.values().forEach(this::tell);
     tellOfFiles();
+    tellOfSegments();
     tables.decision++;
   }
 
@@ -287,6 +288,18 @@ public final class Settlement {
         .filter(file -> file.spans.stream().anyMatch(span -> gone.contains(span.segment)))
         .limit(MOST_FILES_TOLD)
         .forEach(file -> tables.backups.missingFiles.add(file.path));
+  }
+
+  /// One that was open at the backup or since may have bytes beyond the end that the backup knows.
+  /// Once it is told of, it counts as full: no writer gets it, and it is sealed when it is
+  /// recovered.
+  private void tellOfSegments() {
+    for (var segment : tables.files.unsealed.values()) {
+      var row = requireNonNull(tables.volumes.get(segment.volume()));
+      if (row.slots[0].phase.needsRecovery()) {
+        tables.backups.changed.add(new RestoreReport.Changed(segment.volume(), 1, 0));
+      }
+    }
   }
 
   private boolean isGone(VolumeRow segment) {

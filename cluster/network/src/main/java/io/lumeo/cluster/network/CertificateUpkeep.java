@@ -2,6 +2,7 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterClient;
@@ -23,6 +24,9 @@ public final class CertificateUpkeep {
   private final EventLoop loop;
   private final Credentials credentials;
   private final MasterClient masters;
+
+  /// Of the last list of the masters that is saved here.
+  private long digest = -1;
 
   private CertificateUpkeep(EventLoop loop, Credentials credentials, MasterClient masters) {
     this.loop = loop;
@@ -47,7 +51,7 @@ public final class CertificateUpkeep {
 
   /// What could not be saved is fetched again. Heartbeats tell when the masters are away.
   private void fetchRevocations() {
-    var request = new AdminRequest.ListEnrolled(credentials.revoked().saved());
+    var request = new AdminRequest.ListEnrolled(digest);
     loop.when(
         masters.call(request, FETCH_ATTEMPT, Duration.ZERO).thenCompose(this::take),
         _ -> loop.schedule(FETCH_PERIOD, this::fetchRevocations),
@@ -63,10 +67,15 @@ public final class CertificateUpkeep {
       return CompletableFuture.completedFuture(Done.DONE);
     }
     credentials.revoked().add(news.enrolled());
-    return loop.blocking(() -> {
-      credentials.revoked().save();
-      return Done.DONE;
-    });
+    return loop.blocking(
+            () -> {
+              credentials.revoked().save();
+              return Done.DONE;
+            })
+        .thenApply(done -> {
+          digest = Enrolled.digest(news.enrolled());
+          return done;
+        });
   }
 
   private void look() {

@@ -65,8 +65,12 @@ final class RevocationList {
     return saved;
   }
 
+  /// Does nothing if the file has all.
   synchronized void save() throws IOException {
     var now = Map.copyOf(counts);
+    if (sum(now) == saved) {
+      return;
+    }
     var lines =
         now.entrySet().stream()
             .map(it -> it.getKey().role() + " " + it.getKey().id() + " " + it.getValue() + "\n")

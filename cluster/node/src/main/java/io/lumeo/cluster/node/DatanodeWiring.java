@@ -7,6 +7,7 @@ import io.lumeo.cluster.datanode.Datanode.Counters;
 import io.lumeo.cluster.network.CertificateUpkeep;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.TlsNetwork;
+import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.store.CachedStore;
@@ -48,7 +49,8 @@ final class DatanodeWiring implements NodeReport {
   static void start(Node node, Credentials credentials, NodeConfiguration.DatanodeRole role)
       throws IOException {
     var configuration = node.configuration();
-    var disks = openDisks(node, role.disks(), role.readCacheBytes() / role.disks().size());
+    var opened = openDisks(node, role.disks(), role.readCacheBytes() / role.disks().size());
+    var disks = opened.working();
     var loop = node.openLoop();
     var network =
         new HeartbeatWatch(
@@ -68,7 +70,8 @@ final class DatanodeWiring implements NodeReport {
                 configuration.timings(),
                 role.maxConcurrentWrites(),
                 role.readThreads()),
-            disks);
+            disks,
+            opened.failed());
     loop.execute(() -> {
       disks.forEach(disk -> vitals.watch(disk.name(), () -> datanode.times(disk.name())));
       datanode.start();
@@ -83,10 +86,13 @@ final class DatanodeWiring implements NodeReport {
     node.atStop(datanode::stop);
   }
 
-  /// A disk that cannot be opened is left out, and the masters repair what it held.
-  private static List<Datanode.Disk> openDisks(
-      Node node, List<NodeConfiguration.Disk> wanted, long cacheBytes) throws IOException {
+  private record Opened(List<Datanode.Disk> working, List<DatanodeStatus.Disk> failed) {}
+
+  /// A disk that cannot be opened counts as failed, and the masters repair what it held.
+  private static Opened openDisks(Node node, List<NodeConfiguration.Disk> wanted, long cacheBytes)
+      throws IOException {
     var disks = new ArrayList<Datanode.Disk>();
+    var failed = new ArrayList<DatanodeStatus.Disk>();
     for (var disk : wanted) {
       try {
         var store = node.own(open(node.configuration(), disk));
@@ -99,9 +105,12 @@ final class DatanodeWiring implements NodeReport {
           throw e;
         }
         LOG.log(Level.ERROR, "the disk {0} is left out: {1}", disk.name(), e.getMessage());
+        var why = "it cannot be opened: " + e.getMessage();
+        failed.add(
+            new DatanodeStatus.Disk(disk.name(), disk.performance(), disk.capacityBytes(), 0, why));
       }
     }
-    return List.copyOf(disks);
+    return new Opened(List.copyOf(disks), failed);
   }
 
   /// The mount point of a disk that is not mounted is an empty folder, which must not be filled: so
@@ -155,6 +164,13 @@ final class DatanodeWiring implements NodeReport {
     }
     metrics.gauges("disk_usage_percent", "How full a disk is.", "disk", usage);
     metrics.gauges("disk_failed", "1 for a disk that was taken out.", "disk", failed);
+    var ticks = new TreeMap<String, Double>();
+    disks.forEach(disk -> ticks.put(disk.name(), (double) disk.store().snapshotTicksLeft()));
+    metrics.gauges(
+        "disk_snapshot_ticks_left",
+        "How many more extents a disk can copy on write.",
+        "disk",
+        ticks);
     metrics.gauge(
         "wal_async", "1 if a client's flush need not wait for its disks.", asyncWal ? 1 : 0);
     measureCaches(metrics);

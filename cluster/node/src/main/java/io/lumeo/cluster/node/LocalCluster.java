@@ -215,7 +215,7 @@ public final class LocalCluster {
         .forEach(gateway -> present.add(gateway.node()));
     var removed =
         admin
-            .call(new AdminRequest.ListEnrolled(0), STATUS_TIMEOUT, STATUS_TIMEOUT)
+            .call(new AdminRequest.ListEnrolled(-1), STATUS_TIMEOUT, STATUS_TIMEOUT)
             .enrolled()
             .stream()
             .filter(each -> each.revocations() > 0)

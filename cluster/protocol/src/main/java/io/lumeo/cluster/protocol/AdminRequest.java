@@ -121,8 +121,8 @@ public sealed interface AdminRequest<R extends Record> extends Request<R> {
   /// Who has joined or was revoked. Every node may ask, and the leader does not confirm that it
   /// leads: an old answer is only incomplete.
   ///
-  /// @param knownRevocations their sum as the sender knows it, or -1; if there are no more, nobody
-  ///   is listed
+  /// @param knownRevocations the [Enrolled#digest] of the last list that the sender got, or -1; if
+  ///   that is still right, nobody is listed
   record ListEnrolled(long knownRevocations) implements AdminRequest<Enrollments> {}
 
   /// The reply to [Revoke] and [ListEnrolled].

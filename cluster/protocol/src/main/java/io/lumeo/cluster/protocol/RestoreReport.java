@@ -22,7 +22,7 @@ public record RestoreReport(
     List<Found> found,
     List<String> latecomers) {
 
-  /// A volume or snapshot of the backup.
+  /// A volume or snapshot of the backup, or the hidden volume of a [Segment].
   ///
   /// @param newerExtents those that were written since, and are taken as the datanodes have them
   /// @param missingExtents those that no datanode has any more; they cannot be read

@@ -120,6 +120,11 @@ public final class CachedStore implements ExtentStore {
   }
 
   @Override
+  public long snapshotTicksLeft() {
+    return store.snapshotTicksLeft();
+  }
+
+  @Override
   public void close() throws IOException {
     synchronized (this) {
       if (!closed) {

@@ -61,4 +61,10 @@ public interface ExtentStore extends Closeable {
 
   /// What all extents hold, shared blocks counted once. Never blocks.
   long usedBytes();
+
+  /// How many more children it can make in its life; no limit unless it has a snapshot clock. Never
+  /// blocks.
+  default long snapshotTicksLeft() {
+    return Long.MAX_VALUE;
+  }
 }

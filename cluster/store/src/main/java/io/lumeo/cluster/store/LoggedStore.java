@@ -346,6 +346,11 @@ public final class LoggedStore implements ExtentStore {
     return space.usedBytes();
   }
 
+  @Override
+  public long snapshotTicksLeft() {
+    return space.snapshotTicksLeft();
+  }
+
   /// Flushes, unless the store has failed, and lets go of the folder.
   @Override
   public void close() throws IOException {

@@ -27,6 +27,7 @@ final class Space {
   private final long blockBytes;
   private final long totalBlocks;
   private volatile long usedBlocks;
+  private volatile long snapshotTicksLeft;
   private volatile boolean metadataLow;
   private long claimedBlocks;
 
@@ -44,6 +45,10 @@ final class Space {
 
   long usedBytes() {
     return usedBlocks * blockBytes;
+  }
+
+  long snapshotTicksLeft() {
+    return snapshotTicksLeft;
   }
 
   /// Claims blocks for a write that touches `touchedBlocks`; counts exactly only when space is
@@ -106,6 +111,7 @@ final class Space {
   synchronized void count() {
     var status = pool.status();
     usedBlocks = status.dataUsedBlocks();
+    snapshotTicksLeft = status.snapshotTicksLeft();
     metadataLow =
         status.metadataTotalBytes() - status.metadataUsedBytes() < METADATA_STEP_BYTES / 2;
   }

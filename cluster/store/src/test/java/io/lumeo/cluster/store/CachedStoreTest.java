@@ -99,6 +99,15 @@ class CachedStoreTest {
     }
   }
 
+  @Test
+  void aChildTakesOneTickOfTheSnapshotClock() throws IOException {
+    try (var store = withOneBlock(Disks.formatted(4).open(), 2)) {
+      assertThat(store.snapshotTicksLeft()).isEqualTo((1 << 24) - 1);
+      store.create(2, 1, HEADER);
+      assertThat(store.snapshotTicksLeft()).isEqualTo((1 << 24) - 2);
+    }
+  }
+
   private static CachedStore withOneBlock(ExtentStore disk, long pages) throws IOException {
     var store = new CachedStore(disk, GEOMETRY, pages * PAGE);
     store.create(1, 0, HEADER);
