@@ -11,6 +11,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.VolumeChange;
@@ -19,6 +20,7 @@ import io.lumeo.testing.SeededTest;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -46,6 +48,33 @@ class GatewayTest {
 
     assertThat(timeOf(story, story.volume.read(0, 1))).isBetween(seconds(0.09), seconds(0.25));
     assertThat(timeOf(story, story.volume.read(0, 1))).isLessThan(seconds(0.09));
+  }
+
+  /// All of them together take far longer than one may.
+  @SeededTest(seeds = 1)
+  void aDeepQueueOfReadsOnSlowLinksEnds(Random random) throws Exception {
+    var shape = new Shape(new Geometry(64 << 10, 1), 3, 3, 1, 1, 8 << 20);
+    var story = new Scenario(random, shape, 1, thin(3));
+    var cluster = story.cluster;
+    var links = new HashMap<String, CompletableFuture<Done>>();
+    cluster.intercept((from, to, request, service) -> {
+      if (!(request instanceof DatanodeRequest.Read)) {
+        return service.handle(from, request);
+      }
+      var sent = new CompletableFuture<Done>();
+      var before = links.put(to, sent);
+      Runnable send =
+          () -> cluster.loop(to).schedule(seconds(0.05), () -> sent.complete(Done.DONE));
+      var _ =
+          (before == null ? CompletableFuture.completedFuture(Done.DONE) : before).thenRun(send);
+      return sent.thenCompose(_ -> service.handle(from, request));
+    });
+
+    var reads = Stream.generate(() -> story.volume.read(0, story.extentBytes)).limit(400).toList();
+
+    for (var read : reads) {
+      assertThat(cluster.await(read).byteSize()).isEqualTo(story.extentBytes);
+    }
   }
 
   @SeededTest(seeds = 3)

@@ -6,10 +6,12 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Slot;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -20,6 +22,11 @@ final class VolumeReader {
   /// A read fails when no replica has answered for this many times `Timings.down`.
   private static final int PATIENCE = 24;
 
+  /// How much is asked for at once. Without a bound, a deep queue on a slow link makes every
+  /// request time out, and their repeats then keep the link full with answers that nobody waits
+  /// for.
+  private static final long WINDOW_BYTES = 4 << 20;
+
   /// A question to a replica, and its answer for an extent that was never written.
   private record Question<R extends Record>(
       Piece piece, BiFunction<Slot, Long, Request<R>> request, Supplier<R> ofNothing) {}
@@ -28,6 +35,8 @@ final class VolumeReader {
   private final HeldLease lease;
   private final VolumeTable table;
   private final Map<Integer, ExtentWriter> writers;
+  private final Queue<Runnable> waiting = new ArrayDeque<>();
+  private long askedBytes;
 
   VolumeReader(
       Surroundings around, HeldLease lease, VolumeTable table, Map<Integer, ExtentWriter> writers) {
@@ -164,14 +173,24 @@ final class VolumeReader {
               _ -> fail.run());
       return;
     }
+    if (askedBytes >= WINDOW_BYTES) {
+      waiting.add(() -> attempt(question, attempts, deadline, result));
+      return;
+    }
     var request = question.request().apply(slot, sequence);
+    long bytes = request instanceof DatanodeRequest.Read ? question.piece().lengthBytes() : 0;
+    askedBytes += bytes;
     around
         .loop()
         .when(
             ReplicaRace.run(
                 around, request, around.datanodes().forReading(slot), () -> missed(index, result)),
-            value -> answer(value, result),
+            value -> {
+              answer(value, result);
+              release(bytes);
+            },
             failure -> {
+              release(bytes);
               // Damage is believed at the second time: the table may have been out of date.
               if ((failure.code() == Code.DAMAGED && attempts > 1)
                   || around.loop().nanos() - deadline > 0) {
@@ -180,6 +199,13 @@ final class VolumeReader {
                 around.later(attempts + 1, () -> attempt(question, attempts + 1, deadline, result));
               }
             });
+  }
+
+  private void release(long bytes) {
+    askedBytes -= bytes;
+    while (askedBytes < WINDOW_BYTES && !waiting.isEmpty()) {
+      waiting.remove().run();
+    }
   }
 
   private <R> void answer(R value, CompletableFuture<R> result) {
