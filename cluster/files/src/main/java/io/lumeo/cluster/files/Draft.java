@@ -6,7 +6,6 @@ import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Redundancy;
-import io.lumeo.cluster.protocol.Span;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +15,7 @@ import java.util.function.Function;
 /// writer dies first, the masters drop them.
 ///
 /// One call at a time, on the loop of its [FileClient]. Bytes are on the heap, at most
-/// [Span#maxBytes] a call, and must never change.
+/// [io.lumeo.cluster.protocol.Span#maxBytes] a call, and must never change.
 public final class Draft {
   private final Surroundings around;
   private final Function<Redundancy, SegmentWriter> writers;

@@ -1,7 +1,6 @@
 package io.lumeo.cluster.files;
 
 import io.lumeo.cluster.gateway.Gateway;
-import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.FileChange;
@@ -18,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Reads and writes the files of a cluster on an event loop; [ClusterFiles] is the blocking form.
-/// Results fail with a [ClusterException].
+/// Results fail with a [io.lumeo.cluster.protocol.ClusterException].
 ///
 /// For use on the loop.
 public final class FileClient {

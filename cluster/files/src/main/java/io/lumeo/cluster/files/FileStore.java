@@ -1,6 +1,5 @@
 package io.lumeo.cluster.files;
 
-import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.FilePage;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileVersion;
@@ -22,9 +21,10 @@ import org.jspecify.annotations.Nullable;
 /// A path is 1 to 1,024 bytes of UTF-8 without NUL, and is not interpreted: a folder is a prefix
 /// that ends with `/`, and `..` is a name like any other.
 ///
-/// Calls block and are thread-safe. They fail with a [ClusterException]: `NOT_FOUND`, `INVALID`,
-/// `STALE` for a [Precondition], `NO_SPACE`, `DAMAGED`; after `UNREACHABLE` or `NOT_LEADER` a
-/// change may or may not have been made. An interrupt ends them with an `InterruptedIOException`.
+/// Calls block and are thread-safe. They fail with a [io.lumeo.cluster.protocol.ClusterException]:
+/// `NOT_FOUND`, `INVALID`, `STALE` for a [Precondition], `NO_SPACE`, `DAMAGED`; after `UNREACHABLE`
+/// or `NOT_LEADER` a change may or may not have been made. An interrupt ends them with an
+/// `InterruptedIOException`.
 public interface FileStore {
   // Files
 

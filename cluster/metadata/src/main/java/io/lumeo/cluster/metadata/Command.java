@@ -1,6 +1,5 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.FileChange;
@@ -204,7 +203,7 @@ public sealed interface Command {
   /// Lets an empty datanode into a cluster that was restored.
   record Admit(String node) implements OfBackups {}
 
-  /// See [AdminRequest.Adopt]; a repeat succeeds.
+  /// See [io.lumeo.cluster.protocol.AdminRequest.Adopt]; a repeat succeeds.
   record AdoptFound(String found, String uuid, String name, @Nullable String over, Instant at)
       implements OfBackups {}
 

@@ -4,13 +4,13 @@ import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ProtocolVersion;
-import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.VolumeChange;
 
 /// Commands as entries of the log: a number for the kind, then the components in their order. The
 /// log outlives a release, so a number keeps its meaning and its components. Thread-safe.
 public final class CommandCodec {
-  /// A command with so many reports or extents stays below [ReplicatedLog#MAX_COMMAND_BYTES].
+  /// A command with so many reports or extents stays below
+  /// [io.lumeo.cluster.protocol.ReplicatedLog#MAX_COMMAND_BYTES].
   public static final int MAX_LIST = 1000;
 
   /// The highest numbers that version 1.0 has for a command and for a change of volumes.

@@ -1,7 +1,6 @@
 package io.lumeo.cluster.metadata;
 
 import io.lumeo.storage.Json;
-import io.lumeo.storage.Records;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
@@ -67,7 +66,7 @@ final class Encoder {
     return this;
   }
 
-  /// A record, as [Records] binds it.
+  /// A record, as [io.lumeo.storage.Records] binds it.
   Encoder json(Object value) {
     return bytes(Json.write(value));
   }

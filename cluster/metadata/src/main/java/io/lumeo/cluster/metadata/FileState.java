@@ -3,7 +3,6 @@ package io.lumeo.cluster.metadata;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FilePage;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileRequest;
@@ -42,7 +41,7 @@ public final class FileState {
       boolean full,
       Instant writtenAt) {}
 
-  /// What one [FileChange.Expire] would look at.
+  /// What one [io.lumeo.cluster.protocol.FileChange.Expire] would look at.
   ///
   /// @param due whether it would purge anything
   /// @param last the path after which the next page begins

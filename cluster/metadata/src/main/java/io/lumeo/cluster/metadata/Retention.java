@@ -1,13 +1,12 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.FileChange;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
 /// Which old versions and delete markers their folders' rules no longer keep.
 final class Retention {
-  /// The work of one [FileChange.Expire].
+  /// The work of one [io.lumeo.cluster.protocol.FileChange.Expire].
   private static final int PAGE_PATHS = 500;
 
   private Retention() {}
