@@ -31,7 +31,9 @@ public final class Words {
 
   /// A size rounded down, for tables, where free space must not look larger than it is: `9.99 GiB`.
   public static String flooredBytes(long bytes) {
-    return bytes((double) bytes, value -> value < 10 ? 100 : 10, parts -> (long) parts);
+    // A double would round more than 46 bits, times 100, to the nearest.
+    long leading = bytes & -Math.max(1, Long.highestOneBit(Math.abs(bytes)) >>> 45);
+    return bytes((double) leading, value -> value < 10 ? 100 : 10, parts -> (long) parts);
   }
 
   /// In the largest binary unit that leaves at least 1. Not by `BigDecimal`, which is slow to load.
