@@ -236,7 +236,7 @@ class ClusterApiTest {
     assertThat(cluster.lumeo("forecast"))
         .containsPattern("cluster +pool +data +[\\d.]+ GiB +96 GiB");
     assertThat(cluster.lumeo("report"))
-        .containsPattern("\\| pool \\| cluster \\| [\\d.]+ GiB of 96 GiB")
+        .containsPattern("\\| pool \\| cluster \\| [\\d\\\\.]+ GiB of 96 GiB")
         .contains("| pool/ledger | thick | 1 GiB |", "it takes 3 GiB of the cluster");
     cluster.lumeo("volume delete ledger --now --yes");
   }
