@@ -44,12 +44,12 @@ class FirstUseOfACheckoutIT {
       List.of("engine", "manage", "cluster", "access", "server", "quality");
 
   private static final Pattern ARTIFACT =
-      Pattern.compile("</parent>\\s*<artifactId>([a-z-]+)</artifactId>");
+      Pattern.compile("</parent>\\s*<artifactId>([a-z0-9-]+)</artifactId>");
 
   /// A dependency on one of our modules that is more than a test's.
   private static final Pattern USED =
       Pattern.compile(
-          "<groupId>io\\.lumeo</groupId>\\s*<artifactId>([a-z-]+)</artifactId>\\s*</dependency>");
+          "<groupId>io\\.lumeo</groupId>\\s*<artifactId>([a-z0-9-]+)</artifactId>\\s*</dependency>");
 
   @TempDir Path scratch;
 
