@@ -42,10 +42,10 @@ record PageRunner(Path scratch) {
       }
       tidy() {
         losetup --list --noheadings --output NAME,BACK-FILE | while read -r device file; do
-          # A file that a FUSE program shows is there for none but the page that has mounted it.
+          # A file that a FUSE program shows is missing or empty for all but the page that has mounted it.
           case $file in
             "$PWD"/* | /tmp/lumeo-volume-*)
-              ! [ -e "$file" ] || { umount "$device" || true; losetup --detach "$device"; } ;;
+              ! [ -s "$file" ] || { umount "$device" || true; losetup --detach "$device"; } ;;
           esac
         done
       }
