@@ -19,7 +19,6 @@ import java.util.function.Consumer;
 /// drafts, uploads, rules, properties and recent changes, each as a count and its rows, in
 /// [Frames]. Counts of referrers are not saved, but computed again.
 final class FileImage {
-  private static final int FRAME_BYTES = 64 << 10;
 
   private FileImage() {}
 
@@ -60,13 +59,7 @@ final class FileImage {
     }
 
     private <T> void rows(Collection<T> rows, Consumer<T> write) throws IOException {
-      out.number(rows.size());
-      for (var row : rows) {
-        if (out.size() >= FRAME_BYTES) {
-          frames.write(stream, out.take());
-        }
-        write.accept(row);
-      }
+      frames.writeRows(stream, out, rows, write);
     }
 
     private void segment(SegmentRow row) {

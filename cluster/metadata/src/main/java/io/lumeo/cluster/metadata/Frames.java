@@ -7,11 +7,15 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /// A stream of pieces, each proved before it is read: its length, its bytes, and a CRC32C over all
 /// lengths and bytes so far, so that pieces cannot be lost or exchanged either.
 final class Frames {
+  private static final int FRAME_BYTES = 64 << 10;
+
   private final CRC32C crc = new CRC32C();
 
   void write(OutputStream out, byte[] piece) throws IOException {
@@ -21,6 +25,19 @@ final class Frames {
     out.write(length);
     out.write(piece);
     out.write(bytesOf((int) crc.getValue()));
+  }
+
+  /// Encodes a count and the rows, and writes a piece whenever one is full. The last stays in
+  /// `out`.
+  <T> void writeRows(OutputStream stream, Encoder out, Collection<T> rows, Consumer<T> encode)
+      throws IOException {
+    out.number(rows.size());
+    for (var row : rows) {
+      if (out.size() >= FRAME_BYTES) {
+        write(stream, out.take());
+      }
+      encode.accept(row);
+    }
   }
 
   /// Fails with `DAMAGED` if the piece is not what was written.

@@ -28,8 +28,6 @@ final class StateImage {
   /// That of version 1.0, without enrolled peers and files.
   private static final int FIRST_FORMAT = 1;
 
-  private static final int FRAME_BYTES = 64 << 10;
-
   private StateImage() {}
 
   static void write(Tables tables, OutputStream stream) throws IOException {
@@ -78,13 +76,7 @@ final class StateImage {
     }
 
     private <T> void rows(Collection<T> rows, Consumer<T> write) throws IOException {
-      out.number(rows.size());
-      for (var row : rows) {
-        if (out.size() >= FRAME_BYTES) {
-          frames.write(stream, out.take());
-        }
-        write.accept(row);
-      }
+      frames.writeRows(stream, out, rows, write);
     }
 
     private void node(NodeRow node) {
