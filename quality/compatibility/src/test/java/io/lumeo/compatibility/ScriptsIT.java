@@ -410,6 +410,25 @@ class ScriptsIT {
   }
 
   @Test
+  void theSummaryOfACheckNamesWhatFailed() throws IOException {
+    var script = devInARepository();
+    program(
+        programs.resolve("mvn"),
+        """
+        case "$*" in *-Dtest=*)
+          echo '[ERROR] io.lumeo.SomeTest.sums -- Time elapsed: 0.1 s <<< FAILURE!'
+          echo 'expected: 4 but was: 5'
+          exit 1
+        esac\
+        """);
+
+    var said = run(script, javaHome(), "check").expectExit(1).stdout();
+
+    assertThat(said.substring(said.indexOf("== summary")))
+        .contains("SomeTest.sums", "expected: 4 but was: 5");
+  }
+
+  @Test
   void aCheckFailsWhenATestWasSkipped() throws IOException {
     var script = devInARepository();
     var tests = "[INFO] Tests run: 3, Failures: 0, Errors: 0, Skipped: ";
