@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.http.HttpLimits;
 import io.lumeo.testing.Timeouts;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -44,14 +46,23 @@ class HostileRequestTest {
             .formatted(line, api.token.authorization(), body.length(), headers, body));
   }
 
-  /// Sends this and returns all that comes back until the server hangs up.
+  /// Sends this and returns all that comes back until the server hangs up. A server that answers
+  /// before it has read everything resets the connection, which may end the sending too.
   private String exchange(String sent) throws IOException {
+    var answer = new ByteArrayOutputStream();
     try (var socket = connect()) {
       socket.setSoTimeout((int) Timeouts.HANG.toMillis());
-      socket.getOutputStream().write(sent.getBytes(StandardCharsets.ISO_8859_1));
-      socket.shutdownOutput();
-      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      var in = socket.getInputStream();
+      try {
+        socket.getOutputStream().write(sent.getBytes(StandardCharsets.ISO_8859_1));
+        socket.shutdownOutput();
+        in.transferTo(answer);
+      } catch (SocketException reset) {
+        answer.writeBytes(in.readNBytes(in.available()));
+        assertThat(answer.size()).as("bytes before %s", reset).isPositive();
+      }
     }
+    return answer.toString(StandardCharsets.UTF_8);
   }
 
   @ParameterizedTest

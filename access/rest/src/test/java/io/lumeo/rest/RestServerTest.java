@@ -70,7 +70,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The resources over the real server, on a real pool.
-@org.junit.jupiter.api.Timeout(20)
 class RestServerTest {
   private static final long GIB = 1L << 30;
 

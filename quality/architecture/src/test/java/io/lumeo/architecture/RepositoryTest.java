@@ -88,6 +88,12 @@ class RepositoryTest {
             "PoolPlans.java: lvconvert --repair"); // without a spare
   }
 
+  /// A timeout only ends a hang: a short one fails on a busy machine.
+  @Test
+  void noTestShortensItsTimeout() throws IOException {
+    assertThat(linesMatching(Pattern.compile("@[\\w.]*Timeout\\((?!.*DAYS)"))).isEmpty();
+  }
+
   @Test
   void nothingIsLeftUnfinished() throws IOException {
     assertThat(linesMatching(UNFINISHED)).isEmpty();
