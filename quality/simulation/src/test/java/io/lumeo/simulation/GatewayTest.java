@@ -24,12 +24,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /// What a gateway does beyond keeping the contract, which [ClusterModelTest] proves: how long it
 /// takes, whom it asks, and what it holds.
 class GatewayTest {
   private static final Shape THREE_DATANODES = Shape.SMALL.withNodes(3, 3, 2);
+  private static final Shape LARGE_BLOCKS =
+      new Shape(new Geometry(64 << 10, 1), 3, 3, 1, 1, 8 << 20);
 
   @SeededTest(seeds = 3)
   void readsComeFromTheNearReplicaAndFromAnotherWhenThatIsSlow(Random random) throws Exception {
@@ -53,14 +56,42 @@ class GatewayTest {
   /// All of them together take far longer than one may.
   @SeededTest(seeds = 1)
   void aDeepQueueOfReadsOnSlowLinksEnds(Random random) throws Exception {
-    var shape = new Shape(new Geometry(64 << 10, 1), 3, 3, 1, 1, 8 << 20);
-    var story = new Scenario(random, shape, 1, thin(3));
-    var cluster = story.cluster;
+    var story = new Scenario(random, LARGE_BLOCKS, 1, thin(3));
+    slowLinks(story.cluster, DatanodeRequest.Read.class);
+
+    var reads = Stream.generate(() -> story.volume.read(0, story.extentBytes)).limit(400).toList();
+
+    for (var read : reads) {
+      assertThat(story.cluster.await(read).byteSize()).isEqualTo(story.extentBytes);
+    }
+  }
+
+  @SeededTest(seeds = 1)
+  void aDeepQueueOfWritesOnSlowLinksIsSentOnceAndStrikesNobody(Random random) throws Exception {
+    var story = new Scenario(random, LARGE_BLOCKS, 1, thin(3));
+    long generation = story.extent(0).generation();
+    var carried = slowLinks(story.cluster, DatanodeRequest.Write.class);
+    var block = MemorySegment.ofArray(filled(story.blockBytes, 2));
+
+    var writes = Stream.generate(() -> story.volume.write(0, block, false)).limit(400).toList();
+
+    for (var write : writes) {
+      story.cluster.await(write);
+    }
+    assertThat(carried).hasValue(3 * writes.size());
+    assertThat(story.extent(0).generation()).isEqualTo(generation);
+    story.assertFilled(story.volume, 2);
+  }
+
+  /// Has the link to each datanode carry 20 such requests a second, and counts them.
+  private static AtomicInteger slowLinks(SimulatedCluster cluster, Class<?> kind) {
+    var carried = new AtomicInteger();
     var links = new HashMap<String, CompletableFuture<Done>>();
     cluster.intercept((from, to, request, service) -> {
-      if (!(request instanceof DatanodeRequest.Read)) {
+      if (!kind.isInstance(request)) {
         return service.handle(from, request);
       }
+      carried.incrementAndGet();
       var sent = new CompletableFuture<Done>();
       var before = links.put(to, sent);
       Runnable send =
@@ -69,12 +100,7 @@ class GatewayTest {
           (before == null ? CompletableFuture.completedFuture(Done.DONE) : before).thenRun(send);
       return sent.thenCompose(_ -> service.handle(from, request));
     });
-
-    var reads = Stream.generate(() -> story.volume.read(0, story.extentBytes)).limit(400).toList();
-
-    for (var read : reads) {
-      assertThat(cluster.await(read).byteSize()).isEqualTo(story.extentBytes);
-    }
+    return carried;
   }
 
   @SeededTest(seeds = 3)

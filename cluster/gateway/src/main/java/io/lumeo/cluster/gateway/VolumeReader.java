@@ -6,12 +6,10 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Slot;
 import java.lang.foreign.MemorySegment;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -22,9 +20,7 @@ final class VolumeReader {
   /// A read fails when no replica has answered for this many times `Timings.down`.
   private static final int PATIENCE = 24;
 
-  /// How much is asked for at once. Without a bound, a deep queue on a slow link makes every
-  /// request time out, and their repeats then keep the link full with answers that nobody waits
-  /// for.
+  /// How much is asked for at once.
   private static final long WINDOW_BYTES = 4 << 20;
 
   /// A question to a replica, and its answer for an extent that was never written.
@@ -35,8 +31,7 @@ final class VolumeReader {
   private final HeldLease lease;
   private final VolumeTable table;
   private final Map<Integer, ExtentWriter> writers;
-  private final Queue<Runnable> waiting = new ArrayDeque<>();
-  private long askedBytes;
+  private final Window window = new Window(WINDOW_BYTES);
 
   VolumeReader(
       Surroundings around, HeldLease lease, VolumeTable table, Map<Integer, ExtentWriter> writers) {
@@ -173,13 +168,13 @@ final class VolumeReader {
               _ -> fail.run());
       return;
     }
-    if (askedBytes >= WINDOW_BYTES) {
-      waiting.add(() -> attempt(question, attempts, deadline, result));
+    if (window.isFull()) {
+      window.whenOpen(() -> attempt(question, attempts, deadline, result));
       return;
     }
     var request = question.request().apply(slot, sequence);
     long bytes = request instanceof DatanodeRequest.Read ? question.piece().lengthBytes() : 0;
-    askedBytes += bytes;
+    window.take(bytes);
     around
         .loop()
         .when(
@@ -187,10 +182,10 @@ final class VolumeReader {
                 around, request, around.datanodes().forReading(slot), () -> missed(index, result)),
             value -> {
               answer(value, result);
-              release(bytes);
+              window.release(bytes);
             },
             failure -> {
-              release(bytes);
+              window.release(bytes);
               // Damage is believed at the second time: the table may have been out of date.
               if ((failure.code() == Code.DAMAGED && attempts > 1)
                   || around.loop().nanos() - deadline > 0) {
@@ -199,13 +194,6 @@ final class VolumeReader {
                 around.later(attempts + 1, () -> attempt(question, attempts + 1, deadline, result));
               }
             });
-  }
-
-  private void release(long bytes) {
-    askedBytes -= bytes;
-    while (askedBytes < WINDOW_BYTES && !waiting.isEmpty()) {
-      waiting.remove().run();
-    }
   }
 
   private <R> void answer(R value, CompletableFuture<R> result) {

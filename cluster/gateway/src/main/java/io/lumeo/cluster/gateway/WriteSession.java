@@ -37,6 +37,7 @@ final class WriteSession {
   /// How far one replica is.
   private static final class Link {
     final Replica replica;
+    final Window window;
     long applied;
     long flushed;
 
@@ -49,8 +50,9 @@ final class WriteSession {
     int resends;
     int lateBeats;
 
-    Link(Replica replica) {
+    Link(Replica replica, Window window) {
       this.replica = replica;
+      this.window = window;
     }
   }
 
@@ -80,11 +82,17 @@ final class WriteSession {
   private long durableAtLastBeat = -1;
 
   /// Begins a session by sending the changes that an earlier one has left unflushed.
-  WriteSession(Surroundings around, Slot slot, List<Change> replay, Listener listener) {
+  WriteSession(
+      Surroundings around,
+      WriteWindows windows,
+      Slot slot,
+      List<Change> replay,
+      Listener listener) {
     this.around = around;
     this.slot = slot;
     this.listener = listener;
-    this.links = slot.current().stream().map(Link::new).toList();
+    this.links =
+        slot.current().stream().map(replica -> new Link(replica, windows.to(replica))).toList();
     this.replayed = replay.size();
     this.flushDue = !replay.isEmpty();
     replay.forEach(this::send);
@@ -223,24 +231,39 @@ final class WriteSession {
 
   private void send(Link link, Change change, long sequence) {
     boolean flush = change.isThrough() && sequence > replayed;
-    call(link, change.toRequest(slot, sequence, flush), sequence, flush);
+    call(link, change.toRequest(slot, sequence, flush), change.heldBytes(), sequence, flush);
   }
 
   private void sendFlush(Link link, long sequence) {
-    call(link, new DatanodeRequest.Flush(slot.pid(), slot.generation(), sequence), sequence, true);
+    call(
+        link,
+        new DatanodeRequest.Flush(slot.pid(), slot.generation(), sequence),
+        0,
+        sequence,
+        true);
   }
 
-  private void call(Link link, Request<Done> request, long sequence, boolean flushes) {
-    if (link.failure != null) {
-      return;
-    }
+  private void call(Link link, Request<Done> request, long bytes, long sequence, boolean flushes) {
     int round = link.round;
-    around
-        .loop()
-        .when(
-            around.ask(link.replica, request),
-            _ -> confirmed(link, sequence, flushes),
-            failure -> failed(link, round, sequence, failure));
+    link.window.whenOpen(() -> {
+      if (stopped || link.failure != null || round != link.round) {
+        return;
+      }
+      link.window.take(bytes);
+      around
+          .loop()
+          .when(
+              around.ask(link.replica, request),
+              _ -> {
+                link.window.release(bytes);
+                confirmed(link, sequence, flushes);
+              },
+              failure -> {
+                // First, or what waits behind it would be sent into a gap.
+                failed(link, round, sequence, failure);
+                link.window.release(bytes);
+              });
+    });
   }
 
   private void confirmed(Link link, long sequence, boolean flushed) {
