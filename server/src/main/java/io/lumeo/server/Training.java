@@ -81,9 +81,9 @@ final class Training {
     var stream = ask("/api/v1/events").getInputStream();
     try (var lines = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8))) {
       int then = commands.indexOf("--then");
-      train(commands.subList(0, then));
+      inAnotherJvm(commands.subList(0, then), directory);
       TrainingOfLists.prepare(directory);
-      train(commands.subList(then + 1, commands.size()));
+      inAnotherJvm(commands.subList(then + 1, commands.size()), directory);
       for (var line = ""; !"event: audit".equals(line); line = lines.readLine()) {
         if (line == null) {
           throw new IOException("the events ended before the new volume was recorded");
@@ -94,7 +94,8 @@ final class Training {
     browse();
   }
 
-  private void train(List<String> command) throws IOException {
+  /// Runs a training that has a cache of its own.
+  static void inAnotherJvm(List<String> command, Path directory) throws IOException {
     var line = new ArrayList<>(command);
     line.add(directory.toString());
     var process = new ProcessBuilder(line).inheritIO().start();

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;
 
@@ -24,18 +25,20 @@ final class TrainingOfCluster {
   /// Founds a cluster, or runs it if it is founded. Only the first takes Bouncy Castle: with that
   /// on the class path of the training, every node would check the signatures of its archives.
   ///
-  /// @param arguments a directory in which it may leave what it likes
+  /// @param arguments a directory in which it may leave what it likes; for a cluster that is
+  ///   founded, also the command line by which another JVM [trains the
+  ///   lists][TrainingOfClusterLists]
   public static void main(String[] arguments) throws IOException {
     var folder = new ClusterFolder(Path.of(arguments[0], "c"));
     if (folder.isFounded()) {
-      train(LocalCluster.open(folder));
+      train(LocalCluster.open(folder), List.of(arguments).subList(1, arguments.length));
     } else {
       LocalCluster.create(folder, new LocalCluster.Shape(2, 1, 1, LocalCluster.randomLoopback()))
           .withS3();
     }
   }
 
-  private static void train(LocalCluster layout) throws IOException {
+  private static void train(LocalCluster layout, List<String> lists) throws IOException {
     var gateway = layout.arguments(layout.node("gateway-1"));
     Training.run(
         Main.entries(ProcessEnvironment.real(), Training.silent(), StopSignal.NEVER),
@@ -49,6 +52,7 @@ final class TrainingOfCluster {
           new AdminRequest.Submit(
               uuid, new VolumeChange.Create(uuid, "trained", 1 << 20, options, new TreeSet<>())));
       use(cluster.nbdSocket(1));
+      Training.inAnotherJvm(lists, layout.folder().path());
       cluster.stop("datanode-1");
       cluster.start("datanode-1");
     }

@@ -12,9 +12,19 @@ import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.apache.ratis.util.MD5FileUtil;
+import org.jspecify.annotations.Nullable;
 
 /// The snapshot files of a master, each with the digest that Ratis checks when it sends one.
 final class Snapshots extends SimpleStateMachineStorage {
+  private volatile boolean hasOne;
+
+  /// Ratis asks before each message to a follower, and would list the folder each time while there
+  /// is none. A snapshot that it installs is followed by [#verifiedLatest].
+  @Override
+  public @Nullable SingleFileSnapshotInfo getLatestSnapshot() {
+    return hasOne ? super.getLatestSnapshot() : null;
+  }
+
   /// Where a snapshot is written before it is published.
   Path draft() {
     return getSnapshotFile(0, 0).toPath().resolveSibling("draft");
@@ -29,6 +39,7 @@ final class Snapshots extends SimpleStateMachineStorage {
     Files.move(draft(), file.toPath(), StandardCopyOption.ATOMIC_MOVE);
     force(file.getParentFile().toPath());
     updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.toPath(), digest), last));
+    hasOne = true;
   }
 
   /// The latest snapshot on disk.
@@ -44,6 +55,7 @@ final class Snapshots extends SimpleStateMachineStorage {
       throw new StorageException.Damaged(
           "the snapshot %s does not match its checksum".formatted(file));
     }
+    hasOne = true;
     return Optional.of(latest);
   }
 
