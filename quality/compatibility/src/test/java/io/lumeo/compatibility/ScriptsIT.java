@@ -152,6 +152,24 @@ class ScriptsIT {
     }
   }
 
+  @Test
+  void aListOfAClusterStartsFromItsOwnCacheOnceThereIsOne() throws IOException {
+    program(jdk("root/opt/jdk-25", "25.0.1+8").resolve("bin/java"), "echo \"$*\"");
+    var lumeo = installed();
+    Files.createFile(scratch.resolve("lumeo/lists-25.0.1+8.aot"));
+    var cluster = scratch.resolve("cluster");
+    Files.createFile(Files.createDirectories(cluster.resolve("admin")).resolve("masters"));
+    assertThat(run(lumeo, root(), "cluster", "nodes").stdout()).contains("/lists-25");
+
+    Files.createFile(scratch.resolve("lumeo/cluster-lists-25.0.1+8.aot"));
+
+    assertThat(run(lumeo, root(), "cluster", "nodes").stdout()).contains("/cluster-lists-25");
+    assertThat(run(lumeo, root(), "client", "list").stdout()).contains("/cluster-lists-25");
+    assertThat(run(lumeo, root(), "ls", "--dir", cluster).stdout()).contains("/cluster-lists-25");
+    assertThat(run(lumeo, root(), "ls", "--dir", scratch).stdout()).contains("/lists-25");
+    assertThat(run(lumeo, root(), "cluster", "rebalance").stdout()).doesNotContain("lists-25");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "LANG=, true",
