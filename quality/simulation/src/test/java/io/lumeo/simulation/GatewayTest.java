@@ -7,6 +7,7 @@ import static io.lumeo.simulation.SimulatedCluster.filled;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -23,9 +24,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// What a gateway does beyond keeping the contract, which [ClusterModelTest] proves: how long it
 /// takes, whom it asks, and what it holds.
@@ -83,6 +88,23 @@ class GatewayTest {
     story.assertFilled(story.volume, 2);
   }
 
+  /// Two of its replicas share their datanodes with the queue, and the third has nothing to do.
+  @SeededTest(seeds = 1)
+  void anExtentDoesNotWaitBehindTheQueueOfAnother(Random random) throws Exception {
+    var story = new Scenario(random, LARGE_BLOCKS.withNodes(3, 4, 1), 2, thin(3));
+    assertThat(Set.copyOf(story.extent(0).current()))
+        .isNotEqualTo(Set.copyOf(story.extent(1).current()));
+    slowLinks(story.cluster, DatanodeRequest.Write.class);
+    var block = MemorySegment.ofArray(filled(story.blockBytes, 2));
+    long generation = story.extent(1).generation();
+    var queue = Stream.generate(() -> story.volume.write(0, block, false)).limit(200).toList();
+
+    story.cluster.await(story.startWrite(1, 3));
+
+    assertThat(queue.getLast()).isNotDone();
+    assertThat(story.extent(1).generation()).isEqualTo(generation);
+  }
+
   /// Has the link to each datanode carry 20 such requests a second, and counts them.
   private static AtomicInteger slowLinks(SimulatedCluster cluster, Class<?> kind) {
     var carried = new AtomicInteger();
@@ -115,25 +137,60 @@ class GatewayTest {
     assertThat(story.extent(0).current()).containsExactly("datanode-3");
   }
 
-  @SeededTest(seeds = 3)
-  void aReplicaThatMakesEveryWriteSlowIsStruckToo(Random random) throws Exception {
-    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
-    var cluster = story.cluster;
-    cluster.intercept((from, to, request, service) -> {
-      if (!to.equals("datanode-2") || !(request instanceof DatanodeRequest.Write)) {
-        return service.handle(from, request);
-      }
-      var late = new CompletableFuture<Done>();
-      cluster.loop(to).schedule(seconds(1.4), () -> late.complete(Done.DONE));
-      return late.thenCompose(_ -> service.handle(from, request));
-    });
+  @ParameterizedTest
+  @CsvSource({"0.15, 1", "0.3, 1", "0.3, 4", "0.7, 1", "1.4, 1"})
+  void aReplicaThatMakesEveryWriteSlowIsStruckToo(double delay, int extents) throws Exception {
+    var story = new Scenario(new Random(1), THREE_DATANODES, extents, thin(3));
+    delayWrites(story.cluster, to -> to.equals("datanode-2") ? delay : 0);
     long generation = story.extent(0).generation();
 
-    for (int value = 2; value < 6; value++) {
-      cluster.await(story.startWrite(0, value));
+    for (int write = 0; write < 6 / delay; write++) {
+      story.cluster.await(story.startWrite(write % extents, write));
     }
 
     assertThat(story.extent(0).generation()).isGreaterThan(generation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0.05, 0", "0.4, 0.2", "0.4, 0.4"})
+  void oneThatIsALittleSlowOrNotAloneStays(double delay, double ofOthers) throws Exception {
+    var story = new Scenario(new Random(1), THREE_DATANODES, 1, thin(3));
+    delayWrites(story.cluster, to -> to.equals("datanode-2") ? delay : ofOthers);
+    long generation = story.extent(0).generation();
+
+    for (int write = 0; write < 20 / delay; write++) {
+      story.cluster.await(story.startWrite(0, write));
+    }
+
+    assertThat(story.extent(0).generation()).isEqualTo(generation);
+  }
+
+  @SeededTest(seeds = 3)
+  void onePauseUnderManyWritesStrikesNobody(Random random) throws Exception {
+    var story = new Scenario(random, THREE_DATANODES, 4, thin(3));
+    var before = story.allExtents().stream().map(Extent::generation).toList();
+    delayWrites(story.cluster, to -> to.equals("datanode-2") ? 0.9 : 0);
+
+    var writes = Stream.of(0, 1, 2, 3).map(slot -> story.startWrite(slot, 2)).toList();
+    for (var write : writes) {
+      story.cluster.await(write);
+    }
+    story.cluster.run(seconds(2));
+
+    assertThat(story.allExtents()).map(Extent::generation).isEqualTo(before);
+  }
+
+  private static void delayWrites(SimulatedCluster cluster, ToDoubleFunction<String> secondsAt) {
+    cluster.intercept((from, to, request, service) -> {
+      if (!(request instanceof DatanodeRequest.Write)) {
+        return service.handle(from, request);
+      }
+      var late = new CompletableFuture<Done>();
+      cluster
+          .loop(to)
+          .schedule(seconds(secondsAt.applyAsDouble(to)), () -> late.complete(Done.DONE));
+      return late.thenCompose(_ -> service.handle(from, request));
+    });
   }
 
   @SeededTest(seeds = 3)

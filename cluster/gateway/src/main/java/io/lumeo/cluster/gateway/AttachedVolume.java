@@ -39,7 +39,6 @@ public final class AttachedVolume {
   private final SortedMap<Integer, ExtentWriter> writers = new TreeMap<>();
   private final VolumeReader reader;
   private final WriteAdmission admission;
-  private final WriteWindows windows;
   private final boolean readOnly;
   private volatile long sizeBytes;
   private volatile String name;
@@ -57,7 +56,6 @@ public final class AttachedVolume {
     this.table = new VolumeTable(around, lease);
     this.reader = new VolumeReader(around, lease, table, writers);
     this.admission = new WriteAdmission(around, memory, new Admitted());
-    this.windows = new WriteWindows(around.geometry());
     this.readOnly = granted.readOnly();
     this.name = granted.name();
     this.pinned = granted.pinned();
@@ -305,8 +303,7 @@ public final class AttachedVolume {
   }
 
   private ExtentWriter writer(int index) {
-    return writers.computeIfAbsent(
-        index, _ -> new ExtentWriter(around, lease, table, windows, index));
+    return writers.computeIfAbsent(index, _ -> new ExtentWriter(around, lease, table, index));
   }
 
   /// Any will do, and one with a replica that is away must not be the only one that is asked.

@@ -52,6 +52,11 @@ final class Change {
     return content instanceof Bytes ? piece.lengthBytes() : 0;
   }
 
+  /// What a replica has to write for it.
+  long writtenBytes() {
+    return punches() ? 0 : piece.lengthBytes();
+  }
+
   DatanodeRequest.Mutation toRequest(Slot slot, long sequence, boolean mayFlush) {
     return switch (content) {
       case Bytes(var data, var through) ->

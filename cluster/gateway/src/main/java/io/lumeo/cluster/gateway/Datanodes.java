@@ -1,6 +1,7 @@
 package io.lumeo.cluster.gateway;
 
 import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Replica;
 import io.lumeo.cluster.protocol.Slot;
@@ -12,19 +13,26 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What a gateway knows of the datanodes: which to read from, and which want fewer writes.
+/// What a gateway knows of the datanodes: which to read from, how much each may be sent, and which
+/// want fewer writes.
 final class Datanodes {
+  /// 8 MiB in blocks of 256 KiB: a datanode receives the next batches while it writes one.
+  private static final int WINDOW_BLOCKS = 32;
+
   private final EventLoop loop;
   private final String host;
   private final long avoidNanos;
   private final Map<String, Long> avoidedUntil = new HashMap<>();
+  private final long windowBytes;
+  private final Map<String, Window> windows = new HashMap<>();
   private List<String> down = List.of();
   private List<String> throttled = List.of();
   private List<String> asyncWal = List.of();
 
-  Datanodes(EventLoop loop, String host, Timings timings) {
+  Datanodes(EventLoop loop, String host, Geometry geometry, Timings timings) {
     this.loop = loop;
     this.host = host;
+    this.windowBytes = (long) WINDOW_BLOCKS * geometry.blockBytes();
     this.avoidNanos = timings.down().toNanos();
   }
 
@@ -46,6 +54,11 @@ final class Datanodes {
     Collections.rotate(replicas, Long.hashCode(slot.pid()));
     replicas.sort(Comparator.comparingInt(this::distance));
     return replicas;
+  }
+
+  /// For the writes of all volumes to a replica's datanode.
+  Window window(Replica replica) {
+    return windows.computeIfAbsent(replica.node(), _ -> new Window(windowBytes));
   }
 
   boolean throttles(Slot slot) {

@@ -45,7 +45,6 @@ final class ExtentWriter implements WriteSession.Listener {
   private final Surroundings around;
   private final HeldLease lease;
   private final VolumeTable table;
-  private final WriteWindows windows;
   private final int index;
 
   /// Changes that no replica has been sent yet.
@@ -63,12 +62,10 @@ final class ExtentWriter implements WriteSession.Listener {
   /// The masters are not asked for room again before so many heartbeats have passed.
   private int roomBeats;
 
-  ExtentWriter(
-      Surroundings around, HeldLease lease, VolumeTable table, WriteWindows windows, int index) {
+  ExtentWriter(Surroundings around, HeldLease lease, VolumeTable table, int index) {
     this.around = around;
     this.lease = lease;
     this.table = table;
-    this.windows = windows;
     this.index = index;
   }
 
@@ -304,7 +301,7 @@ final class ExtentWriter implements WriteSession.Listener {
     }
     table.opened(slot);
     phase = Phase.OPEN;
-    session = new WriteSession(around, windows, slot, replay, this);
+    session = new WriteSession(around, slot, replay, this);
     progressed();
   }
 

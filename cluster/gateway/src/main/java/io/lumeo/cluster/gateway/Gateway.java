@@ -76,7 +76,8 @@ public final class Gateway implements Service {
             loop,
             network,
             new MasterClient(loop, network, settings.masters()),
-            new Datanodes(loop, settings.host(), settings.timings()),
+            new Datanodes(loop, settings.host(), settings.geometry(), settings.timings()),
+            new Stragglers(settings.timings()),
             settings.geometry(),
             settings.timings());
   }
@@ -272,6 +273,7 @@ public final class Gateway implements Service {
       renewal = renew();
     }
     List.copyOf(volumes.values()).forEach(AttachedVolume::beat);
+    around.stragglers().beat();
     around.loop().schedule(settings.timings().heartbeat(), this::beat);
   }
 

@@ -19,6 +19,7 @@ record Surroundings(
     Network network,
     MasterClient masters,
     Datanodes datanodes,
+    Stragglers stragglers,
     Geometry geometry,
     Timings timings) {
 

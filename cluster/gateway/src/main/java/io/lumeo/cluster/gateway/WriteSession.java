@@ -37,7 +37,7 @@ final class WriteSession {
   /// How far one replica is.
   private static final class Link {
     final Replica replica;
-    final Window window;
+    final Channel channel;
     long applied;
     long flushed;
 
@@ -50,9 +50,9 @@ final class WriteSession {
     int resends;
     int lateBeats;
 
-    Link(Replica replica, Window window) {
+    Link(Replica replica, Channel channel) {
       this.replica = replica;
-      this.window = window;
+      this.channel = channel;
     }
   }
 
@@ -82,17 +82,14 @@ final class WriteSession {
   private long durableAtLastBeat = -1;
 
   /// Begins a session by sending the changes that an earlier one has left unflushed.
-  WriteSession(
-      Surroundings around,
-      WriteWindows windows,
-      Slot slot,
-      List<Change> replay,
-      Listener listener) {
+  WriteSession(Surroundings around, Slot slot, List<Change> replay, Listener listener) {
     this.around = around;
     this.slot = slot;
     this.listener = listener;
     this.links =
-        slot.current().stream().map(replica -> new Link(replica, windows.to(replica))).toList();
+        slot.current().stream()
+            .map(replica -> new Link(replica, new Channel(around, replica)))
+            .toList();
     this.replayed = replay.size();
     this.flushDue = !replay.isEmpty();
     replay.forEach(this::send);
@@ -163,7 +160,8 @@ final class WriteSession {
       link.lateBeats = late ? link.lateBeats + 2 : Math.max(0, link.lateBeats - 1);
     }
     long bound = 2 * (around.timings().replica().dividedBy(around.timings().heartbeat()) - 1);
-    var slow = nodes(link -> link.lateBeats >= Math.max(2, bound));
+    var straggling = stragglers();
+    var slow = nodes(link -> link.lateBeats >= Math.max(2, bound) || straggling.contains(link));
     // If most are slow, it is rather the load: striking them would leave one replica.
     if (!slow.isEmpty() && slow.size() <= links.size() / 2) {
       stop(slow);
@@ -174,7 +172,7 @@ final class WriteSession {
 
   /// Stops the session, and gives what must be sent again to the replicas that go on.
   List<Change> handOver(List<Replica> survivors) {
-    stopped = true;
+    halt();
     var changes = new ArrayList<>(unflushed);
     changes.addAll(inFlight);
     long refusedFrom =
@@ -230,40 +228,34 @@ final class WriteSession {
   }
 
   private void send(Link link, Change change, long sequence) {
-    boolean flush = change.isThrough() && sequence > replayed;
-    call(link, change.toRequest(slot, sequence, flush), change.heldBytes(), sequence, flush);
+    if (!stopped && link.failure == null) {
+      boolean flush = change.isThrough() && sequence > replayed;
+      var request = change.toRequest(slot, sequence, flush);
+      link.channel.send(call(link, request, change.writtenBytes(), sequence, flush));
+    }
   }
 
   private void sendFlush(Link link, long sequence) {
-    call(
-        link,
-        new DatanodeRequest.Flush(slot.pid(), slot.generation(), sequence),
-        0,
-        sequence,
-        true);
+    if (stopped || link.failure != null) {
+      return;
+    }
+    var request = new DatanodeRequest.Flush(slot.pid(), slot.generation(), sequence);
+    var call = call(link, request, 0, sequence, true);
+    if (sequence <= link.applied) {
+      link.channel.sendAtOnce(call);
+    } else {
+      link.channel.send(call);
+    }
   }
 
-  private void call(Link link, Request<Done> request, long bytes, long sequence, boolean flushes) {
+  private Channel.Call call(
+      Link link, Request<Done> request, long bytes, long sequence, boolean flushes) {
     int round = link.round;
-    link.window.whenOpen(() -> {
-      if (stopped || link.failure != null || round != link.round) {
-        return;
-      }
-      link.window.take(bytes);
-      around
-          .loop()
-          .when(
-              around.ask(link.replica, request),
-              _ -> {
-                link.window.release(bytes);
-                confirmed(link, sequence, flushes);
-              },
-              failure -> {
-                // First, or what waits behind it would be sent into a gap.
-                failed(link, round, sequence, failure);
-                link.window.release(bytes);
-              });
-    });
+    return new Channel.Call(
+        request,
+        bytes,
+        () -> confirmed(link, sequence, flushes),
+        failure -> failed(link, round, sequence, failure));
   }
 
   private void confirmed(Link link, long sequence, boolean flushed) {
@@ -316,6 +308,7 @@ final class WriteSession {
       stop(List.of()); // it has restarted or is fenced; what it lacks is sent again
     } else if (code != Code.UNREACHABLE && code != Code.OUT_OF_ORDER) {
       link.failure = link.failure == null ? failure : link.failure;
+      link.channel.dropUnsent();
     } else if (round == link.round) {
       resend(link, failure);
     }
@@ -324,6 +317,7 @@ final class WriteSession {
 
   private void resend(Link link, ClusterException failure) {
     link.round++;
+    link.channel.dropUnsent();
     if (link.resends++ >= RESENDS) {
       link.failure = link.failure == null ? failure : link.failure;
       around.datanodes().avoid(link.replica);
@@ -370,17 +364,36 @@ final class WriteSession {
   }
 
   private void refuse(ClusterException why) {
-    stopped = true;
+    halt();
     listener.refused(inFlight.element(), why);
   }
 
   private void stop(List<String> behind) {
-    stopped = true;
+    halt();
     listener.broke(nodes(link -> link.failure != null || behind.contains(link.replica.node())));
+  }
+
+  private void halt() {
+    stopped = true;
+    links.forEach(link -> link.channel.dropUnsent());
   }
 
   private static boolean isDamaged(Link link) {
     return link.failure != null && link.failure.code() == Code.DAMAGED;
+  }
+
+  private List<Link> stragglers() {
+    var waits = links.stream().map(link -> link.channel.takeWaits()).toList();
+    var found = new ArrayList<Link>();
+    for (int i = 0; i < links.size() && links.size() > 1; i++) {
+      var others = new ArrayList<>(waits);
+      var own = others.remove(i);
+      long othersNanos = others.stream().mapToLong(Waits::nanos).max().orElseThrow();
+      if (around.stragglers().straggles(links.get(i).replica.node(), own, othersNanos)) {
+        found.add(links.get(i));
+      }
+    }
+    return found;
   }
 
   private boolean isOvertaken(Link link, ToLongFunction<Link> progress, long ofAll) {
