@@ -3,6 +3,7 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.Slot;
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
@@ -20,6 +22,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,8 +35,11 @@ import org.junit.jupiter.api.io.TempDir;
 /// each block, and so must what every replica of a snapshot holds.
 ///
 /// A round causes a fault, holds it, ends it, and waits for a durable write. Mostly the next then
-/// begins while the cluster still heals. `-Drounds=N` runs more, `-Dseed=N` other faults. The
-/// history and the logs stay in `target/faults/SEED`.
+/// begins while the cluster still heals. A round that begins with a whole cluster takes away one
+/// node that has work, and waits for the writes *before* it gives the node back.
+///
+/// `-Drounds=N` runs more, `-Dseed=N` other faults. The history and the logs stay in
+/// `target/faults/SEED`.
 @Tag("node")
 @Order(1)
 class FaultRoundsIT {
@@ -54,6 +61,8 @@ class FaultRoundsIT {
   private final Random random = new Random(SEED);
   private final String volume = UUID.randomUUID().toString();
   private int snapshots;
+  private int failovers;
+  private long largeChanges;
 
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
@@ -71,45 +80,126 @@ class FaultRoundsIT {
       var nemesis = new Nemesis(cluster, history, random);
       try (var clients = new RegisterClients(history, VOLUME, cluster.gateways(), random)) {
         for (int round = 1; round <= ROUNDS; round++) {
-          round(round, cluster, nemesis, clients);
+          if (round % WHOLE_ROUNDS == 1) {
+            failOver(round, cluster, nemesis, clients);
+          } else {
+            strike(round, cluster, nemesis, clients);
+          }
+          if (round % WHOLE_ROUNDS == 0 || round == ROUNDS) {
+            checkWhole(cluster, clients);
+          }
         }
       }
       assertThat(nemesis.counts()).containsOnlyKeys(Nemesis.Kind.values());
+      assertThat(failovers).as("rounds with writes while a node was away").isPositive();
       System.out.printf(
-          "%d rounds from seed %d, %s; %d operations and %d snapshots checked%n",
-          ROUNDS, SEED, nemesis.counts(), history.operations().size(), snapshots);
+          "%d rounds from seed %d, %s; %d failovers, %d large changes; %d operations and %d"
+              + " snapshots checked%n",
+          ROUNDS,
+          SEED,
+          nemesis.counts(),
+          failovers,
+          largeChanges,
+          history.operations().size(),
+          snapshots);
     } finally {
       history.save(results.resolve("history.edn"));
     }
     assertLinearizable();
   }
 
-  private void round(int round, ClusterOnMachines cluster, Nemesis nemesis, RegisterClients clients)
+  private void strike(
+      int round, ClusterOnMachines cluster, Nemesis nemesis, RegisterClients clients)
       throws IOException {
     var remedy = nemesis.strike(round % BLACKOUT_ROUNDS == 0);
     var snapshot =
         random.nextInt(3) == 0
             ? CompletableFuture.supplyAsync(
-                () -> checkSnapshot(cluster), Thread::startVirtualThread)
+                () -> checkSnapshot(cluster, clients), Thread::startVirtualThread)
             : CompletableFuture.completedFuture(false);
     LockSupport.parkNanos(random.nextLong((random.nextInt(3) == 0 ? LONG : SHORT).toNanos()));
+    end(round, remedy, cluster, clients);
+    snapshots += snapshot.join() ? 1 : 0;
+  }
+
+  private void failOver(
+      int round, ClusterOnMachines cluster, Nemesis nemesis, RegisterClients clients)
+      throws IOException {
+    awaitWrites(cluster, clients.writeToEachExtentFromNow(), "before round " + round);
+    cluster.awaitWhole();
+    var busy = new ArrayList<String>();
+    cluster.awaitThat(() -> {
+      busy.addAll(nodesWithWork(round / WHOLE_ROUNDS, cluster));
+      assertThat(busy).as("nodes with work").isNotEmpty();
+    });
+    var victim = busy.get(random.nextInt(busy.size()));
+
+    var remedy = nemesis.takeAway(victim);
+    // Open extents are written without any master, so writes alone would not show an election.
+    cluster.awaitThat(
+        () -> assertThat(cluster.status().masters().self()).as("the leader").isNotEqualTo(victim));
+    var written = clients.writeToEachExtentFromNow();
+    cluster.awaitThat(() ->
+        assertThat(written.getAsBoolean() || hasAnOnlyReplica(victim, cluster))
+            .as("durable writes without %s in round %d", victim, round)
+            .isTrue());
+    failovers += written.getAsBoolean() ? 1 : 0;
+    end(round, remedy, cluster, clients);
+  }
+
+  /// In turn: the datanodes with a replica, the gateway with the lease, and the leader.
+  private List<String> nodesWithWork(int turn, ClusterOnMachines cluster) throws IOException {
+    return switch (turn % 3) {
+      case 0 -> slots(volume, cluster).stream().flatMap(FaultRoundsIT::holders).toList();
+      case 1 ->
+          cluster.status().gateways().stream()
+              .filter(gateway -> gateway.volumes() > 0)
+              .map(ClusterStatus.Gateway::node)
+              .toList();
+      default -> List.of(cluster.status().masters().self());
+    };
+  }
+
+  /// On a starved machine the others may have been struck for lagging, just before the fault. Then
+  /// writes must wait for this one.
+  private boolean hasAnOnlyReplica(String node, ClusterOnMachines cluster) throws IOException {
+    return cluster.nodes("datanode").contains(node)
+        && slots(volume, cluster).stream()
+            .anyMatch(slot -> holders(slot).toList().equals(List.of(node)));
+  }
+
+  private void end(
+      int round, Nemesis.Remedy remedy, ClusterOnMachines cluster, RegisterClients clients)
+      throws IOException {
     cluster.assertAllRun();
     history.fault("end of round " + round);
     remedy.apply();
+    awaitWrites(cluster, clients.writeFromNow(), "after round " + round);
+  }
 
-    long written = clients.durableWrites();
+  private void checkWhole(ClusterOnMachines cluster, RegisterClients clients) {
+    cluster.awaitThat(
+        () -> assertThat(clients.largeChanges()).as("large changes").isGreaterThan(largeChanges));
+    largeChanges = clients.largeChanges();
+    cluster.awaitWhole();
     cluster.awaitThat(() ->
-        assertThat(clients.durableWrites())
-            .as("durable writes after round %d", round)
-            .isGreaterThan(written + RegisterClients.WRITERS));
-    snapshots += snapshot.join() ? 1 : 0;
-    if (round % WHOLE_ROUNDS == 0 || round == ROUNDS) {
-      cluster.awaitWhole();
-      cluster.awaitThat(
-          () -> assertThat(checkSnapshot(cluster)).as("a snapshot is taken and read").isTrue());
-      snapshots++;
-      assertLinearizable();
-    }
+        assertThat(checkSnapshot(cluster, clients)).as("a snapshot is taken and read").isTrue());
+    snapshots++;
+    assertLinearizable();
+  }
+
+  private static void awaitWrites(ClusterOnMachines cluster, BooleanSupplier written, String when) {
+    cluster.awaitThat(
+        () -> assertThat(written.getAsBoolean()).as("durable writes " + when).isTrue());
+  }
+
+  private static List<Slot> slots(String uuid, ClusterOnMachines cluster) throws IOException {
+    var list = new AdminRequest.ListExtents(uuid, 0, RegisterClients.EXTENTS);
+    return cluster.admin().call(list).extents().stream().map(extent -> extent.slot()).toList();
+  }
+
+  private static Stream<String> holders(Slot slot) {
+    return slot.current().stream().map(replica -> replica.node());
   }
 
   private void createVolume(ClusterOnMachines cluster) {
@@ -123,7 +213,7 @@ class FaultRoundsIT {
   /// counts as reading the volume while the snapshot was taken.
   ///
   /// @return whether all could be read; a fault may be in the way
-  private boolean checkSnapshot(ClusterOnMachines cluster) {
+  private boolean checkSnapshot(ClusterOnMachines cluster, RegisterClients clients) {
     var uuid = UUID.randomUUID().toString();
     var of = new VolumeChange.SnapshotOf(volume, uuid, "at-" + uuid, new TreeSet<>());
     long before = history.now();
@@ -131,12 +221,8 @@ class FaultRoundsIT {
       cluster.admin().call(submit(new VolumeChange.Snapshot(List.of(of))));
       long after = history.now();
       try {
-        for (var extent :
-            cluster
-                .admin()
-                .call(new AdminRequest.ListExtents(uuid, 0, RegisterClients.EXTENTS))
-                .extents()) {
-          readReplicas(cluster, extent.slot(), before, after);
+        for (var slot : slots(uuid, cluster)) {
+          readReplicas(cluster, clients, slot, before, after);
         }
       } finally {
         cluster.admin().call(submit(new VolumeChange.Delete(uuid)));
@@ -147,13 +233,12 @@ class FaultRoundsIT {
     }
   }
 
-  private void readReplicas(ClusterOnMachines cluster, Slot slot, long before, long after)
+  private static void readReplicas(
+      ClusterOnMachines cluster, RegisterClients clients, Slot slot, long before, long after)
       throws IOException {
     for (var replica : slot.current()) {
-      for (int block = slot.index();
-          block < RegisterClients.BLOCKS;
-          block += RegisterClients.EXTENTS) {
-        long offset = RegisterClients.offset(block) % Geometry.STANDARD.extentBytes();
+      for (int block : clients.blocksIn(slot.index())) {
+        long offset = clients.offset(block) % Geometry.STANDARD.extentBytes();
         var read =
             new DatanodeRequest.Read(
                 slot.pid(),
@@ -162,7 +247,7 @@ class FaultRoundsIT {
                 offset,
                 RegisterClients.BLOCK_BYTES);
         var data = cluster.admin().call(replica.address(), read, Duration.ofSeconds(2));
-        history.readBetween(before, after, block, RegisterClients.value(block, data.bytes()));
+        clients.readBetween(before, after, block, RegisterClients.value(block, data.bytes()));
       }
     }
   }

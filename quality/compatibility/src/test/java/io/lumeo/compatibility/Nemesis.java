@@ -61,6 +61,12 @@ final class Nemesis {
     };
   }
 
+  /// Takes one node away, which a whole cluster must ride out.
+  Remedy takeAway(String node) throws IOException {
+    var kinds = List.of(Kind.KILL, Kind.PAUSE, Kind.ISOLATE);
+    return cause(kinds.get(random.nextInt(kinds.size())), List.of(node));
+  }
+
   Map<Kind, Integer> counts() {
     return counts;
   }

@@ -18,7 +18,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 
 /// NBD clients that read and write the blocks of one volume through all its gateways at once, and
 /// record a [History]. Each keeps to its gateway and connects again and again, so a gateway that
@@ -26,14 +29,17 @@ import java.util.concurrent.locks.LockSupport;
 ///
 /// A write that was not flushed may be lost, so what the history calls a write is a durable one.
 /// *Shared* blocks are written by all with FUA. Each other block has one owner, who writes several
-/// and then flushes; that is when a gateway has writes to send again.
+/// and then flushes; that is when a gateway has writes to send again. And each gateway has a client
+/// that now and then changes a [LargeRange] of its own, and reads the probes of all.
 final class RegisterClients implements AutoCloseable {
-  static final int BLOCKS = 48;
   static final int BLOCK_BYTES = 4096;
   static final int EXTENTS = 3;
 
-  /// So many writes may be answered before a fault has ended, and counted after it.
-  static final int WRITERS = 4;
+  /// So many writes may be answered before some moment, and counted after it.
+  private static final int WRITERS = 4;
+
+  /// Those that are written one by one. The probes of the large ranges have the next numbers.
+  private static final int SMALL_BLOCKS = 48;
 
   /// What a block reads as if it is not what any write has put there.
   private static final long GARBAGE = -1;
@@ -45,6 +51,9 @@ final class RegisterClients implements AutoCloseable {
   /// Longer than a takeover, so that some reads begin on the old gateway after it.
   private static final Duration LAZY_PACE = Duration.ofSeconds(8);
 
+  /// About one large write in a round: its TLS costs as much as hundreds of small ones.
+  private static final Duration LARGE_PACE = Duration.ofSeconds(7);
+
   private interface Step {
     void on(NbdClient volume, Random random) throws IOException;
   }
@@ -52,7 +61,8 @@ final class RegisterClients implements AutoCloseable {
   private final History history;
   private final String volume;
   private final AtomicLong values = new AtomicLong();
-  private final AtomicLong durableWrites = new AtomicLong();
+  private final AtomicLongArray durableWritesByExtent = new AtomicLongArray(EXTENTS);
+  private final List<LargeRange> ranges;
   private final List<Thread> threads = new ArrayList<>();
   private final Set<NbdClient> connections = ConcurrentHashMap.newKeySet();
   private final List<Throwable> bugs = new CopyOnWriteArrayList<>();
@@ -61,6 +71,10 @@ final class RegisterClients implements AutoCloseable {
   RegisterClients(History history, String volume, List<SocketAddress> gateways, Random random) {
     this.history = history;
     this.volume = volume;
+    this.ranges =
+        IntStream.range(0, gateways.size())
+            .mapToObj(at -> new LargeRange(history, SMALL_BLOCKS + at * LargeRange.PROBES, at + 1))
+            .toList();
     for (int number = 0; number < gateways.size(); number++) {
       var gateway = gateways.get(number);
       int owned = SHARED_BLOCKS + number * OWNED_BLOCKS;
@@ -69,14 +83,27 @@ final class RegisterClients implements AutoCloseable {
       start(gateway, random, PACE.dividedBy(2), this::readShared);
       start(gateway, random, LAZY_PACE, this::readShared);
       start(gateway, random, PACE.multipliedBy(2), (client, own) -> useOwned(client, own, owned));
+      var range = ranges.get(number);
+      start(gateway, random, LARGE_PACE, (client, own) -> useLarge(client, own, range));
     }
   }
 
-  /// Where a block lies: in turn in each extent, some side by side, some in other data blocks.
-  static long offset(int block) {
+  /// The blocks of the history that lie in an extent.
+  int[] blocksIn(int extent) {
+    return IntStream.range(0, SMALL_BLOCKS + probes())
+        .filter(block -> offset(block) / Geometry.STANDARD.extentBytes() == extent)
+        .toArray();
+  }
+
+  /// Where a block lies. The small ones are in turn in each extent, some side by side, some in
+  /// other data blocks.
+  long offset(int block) {
+    if (block >= SMALL_BLOCKS) {
+      return rangeOf(block).offset(block);
+    }
     int place = block / EXTENTS;
     return block % EXTENTS * Geometry.STANDARD.extentBytes()
-        + place % 4 * (1L << 20)
+        + (1 + place % 4) * (1L << 20)
         + place / 4 * (long) BLOCK_BYTES;
   }
 
@@ -86,8 +113,32 @@ final class RegisterClients implements AutoCloseable {
     return bytes.mismatch(content(block, value)) < 0 ? value : GARBAGE;
   }
 
-  long durableWrites() {
-    return durableWrites.get();
+  /// Adds a read to the history whose value is learnt later, as from a snapshot.
+  void readBetween(long invoked, long completed, int block, long value) {
+    if (block >= SMALL_BLOCKS) {
+      rangeOf(block).readBetween(invoked, completed, block, value);
+    } else {
+      history.readBetween(invoked, completed, block, value);
+    }
+  }
+
+  /// Becomes true when a write that was sent after this call is durable.
+  BooleanSupplier writeFromNow() {
+    long before = durableWrites();
+    return () -> durableWrites() > before + WRITERS;
+  }
+
+  /// The same for a write to each extent.
+  BooleanSupplier writeToEachExtentFromNow() {
+    var before = IntStream.range(0, EXTENTS).mapToLong(durableWritesByExtent::get).toArray();
+    return () ->
+        IntStream.range(0, EXTENTS)
+            .allMatch(extent -> durableWritesByExtent.get(extent) > before[extent] + WRITERS);
+  }
+
+  /// The durable writes and zeroings of large ranges.
+  long largeChanges() {
+    return ranges.stream().mapToLong(LargeRange::durableChanges).sum();
   }
 
   @Override
@@ -142,7 +193,7 @@ final class RegisterClients implements AutoCloseable {
       throw e;
     }
     write.wrote();
-    durableWrites.incrementAndGet();
+    durableWritesByExtent.incrementAndGet(block % EXTENTS);
   }
 
   private void readShared(NbdClient client, Random random) throws IOException {
@@ -183,16 +234,44 @@ final class RegisterClients implements AutoCloseable {
     completions.forEach(Runnable::run);
   }
 
-  private static long read(NbdClient client, int block) throws IOException {
+  /// Reads first, so that it sees what the faults since the last change have left of that.
+  private void useLarge(NbdClient client, Random random, LargeRange own) throws IOException {
+    long invoked = history.now();
+    var seen = new long[probes()];
+    for (int at = 0; at < seen.length; at++) {
+      seen[at] = read(client, SMALL_BLOCKS + at);
+    }
+    client.flush();
+    long completed = history.now();
+    for (int at = 0; at < seen.length; at++) {
+      readBetween(invoked, completed, SMALL_BLOCKS + at, seen[at]);
+    }
+    own.change(client, values.incrementAndGet(), random);
+  }
+
+  private long durableWrites() {
+    return IntStream.range(0, EXTENTS).mapToLong(durableWritesByExtent::get).sum();
+  }
+
+  private int probes() {
+    return ranges.size() * LargeRange.PROBES;
+  }
+
+  private LargeRange rangeOf(int probe) {
+    return ranges.get((probe - SMALL_BLOCKS) / LargeRange.PROBES);
+  }
+
+  private long read(NbdClient client, int block) throws IOException {
     var bytes = MemorySegment.ofArray(new byte[BLOCK_BYTES]);
     client.read(offset(block), bytes);
     return value(block, bytes);
   }
 
-  private static MemorySegment content(int block, long value) {
+  /// What a write of this value puts into a block; zeroes for 0.
+  static MemorySegment content(int block, long value) {
     var bytes = new byte[BLOCK_BYTES];
     if (value != 0) {
-      new SplittableRandom(value * BLOCKS + block).nextBytes(bytes);
+      new SplittableRandom(value * SMALL_BLOCKS + block).nextBytes(bytes);
     }
     var content = MemorySegment.ofArray(bytes);
     content.set(ValueLayout.JAVA_LONG_UNALIGNED, 0, value);
