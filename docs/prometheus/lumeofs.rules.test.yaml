@@ -148,6 +148,20 @@ tests:
             exp_annotations:
               summary: "n1 misses more than 5 % of heartbeats"
               description: "Look at the network between the masters and the other nodes."
+  - name: "FileMetadataHigh"
+    interval: 30s
+    input_series:
+      - {series: 'lumeofs_file_metadata_ratio{cluster="a",node="n1"}', values: 0.81x60}
+      - {series: 'lumeofs_file_metadata_ratio{cluster="b",node="n1"}', values: 0.8x60}
+    alert_rule_test:
+      - {eval_time: 270s, alertname: FileMetadataHigh, exp_alerts: []}
+      - eval_time: 300s
+        alertname: FileMetadataHigh
+        exp_alerts:
+          - exp_labels: {cluster: "a", severity: "warning"}
+            exp_annotations:
+              summary: "Files take more than 80 % of the memory that the masters of a give them"
+              description: "At 100 % new files are refused. Delete files for good, or let rules keep versions and trash for less time."
   - name: "HighIOLatency"
     interval: 30s
     input_series:

@@ -75,6 +75,14 @@ groups:
         annotations:
           summary: "{{ $labels.node }} misses more than 5 % of heartbeats"
           description: "Look at the network between the masters and the other nodes."
+      - alert: FileMetadataHigh
+        expr: max by (cluster) (lumeofs_file_metadata_ratio) > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Files take more than 80 % of the memory that the masters of {{ $labels.cluster }} give them"
+          description: "At 100 % new files are refused. Delete files for good, or let rules keep versions and trash for less time."
       - alert: HighIOLatency
         expr: lumeofs_io_latency_ms > 20
         for: 5m

@@ -245,6 +245,7 @@ class ClusterCommandsTest {
   @Test
   void withoutAMajorityAnswersAreMarkedAsOld() throws Exception {
     cluster.lumeo("volume create db 1G");
+    cluster.lumeo("client upload /dev/null empty");
     var leader =
         Objects.requireNonNull(
             await().until(() -> cluster.administration().status().leader(), Objects::nonNull));
@@ -257,6 +258,7 @@ class ClusterCommandsTest {
     }
     try {
       assertThat(cluster.lumeo("volume list")).contains("may be old").containsPattern("db +volume");
+      assertThat(cluster.lumeo("client list")).contains("may be old", "empty");
       assertThat(cluster.run("doctor").output())
           .contains("CRITICAL", "no master has a majority", "Start the masters");
     } finally {

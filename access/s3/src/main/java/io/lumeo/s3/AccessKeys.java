@@ -6,6 +6,7 @@ import io.lumeo.accounts.Role;
 import io.lumeo.accounts.Secrets;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.S3Properties;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
@@ -18,16 +19,18 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The access keys of a cluster. The masters keep them and are asked at every request, so a key
 /// works, and ends, on all gateways at once. They keep the secrets too: a signature cannot be
-/// proved from a hash of one.
+/// proved from a hash of one. A restore of the masters suspends all keys, since any may have been
+/// revoked after the backup. All but proving a request needs an administrator's certificate.
 ///
 /// Thread-safe.
 public final class AccessKeys {
-  private static final String PROPERTY = "s3/key/";
   private static final String MARK = "LUMEO";
   private static final int ID_DIGITS = 15;
   private static final int SECRET_DIGITS = 40;
@@ -83,15 +86,15 @@ public final class AccessKeys {
             now,
             validFor == null ? null : now.plus(validFor));
     var issued = new Issued(key, Secrets.next().substring(0, SECRET_DIGITS));
-    files.setProperty(PROPERTY + id, null, Json.text(Records.toTree(issued)));
+    files.setProperty(S3Properties.KEY + id, null, Json.text(Records.toTree(issued)));
     return issued;
   }
 
-  /// By name, also those that have expired.
+  /// By name, also those that have expired or are suspended.
   public List<AccessKey> all() throws IOException {
     var keys = new ArrayList<AccessKey>();
-    for (var text : files.properties(PROPERTY).values()) {
-      keys.add(parse(text).key());
+    for (var text : files.properties(S3Properties.KEY).values()) {
+      keys.add(parse(unmarked(text)).key());
     }
     keys.sort(Comparator.comparing(AccessKey::name));
     return keys;
@@ -104,29 +107,57 @@ public final class AccessKeys {
     return all().stream()
         .filter(key -> key.name().equals(nameOrId) || key.id().equals(nameOrId))
         .findFirst()
-        .orElseThrow(() ->
-            new StorageException.NotFound(
-                "there is no key '%s'; 'lumeo access-key list' shows them".formatted(nameOrId)));
+        .orElseThrow(() -> notFound(nameOrId));
   }
 
   /// Ends a key and the URLs that it has signed. Requests under way go on.
   public void revoke(AccessKey key) throws IOException {
-    var stored = files.property(PROPERTY + key.id());
+    var stored = files.property(S3Properties.KEY + key.id());
     if (stored.isPresent()) {
-      files.setProperty(PROPERTY + key.id(), stored.get(), null);
+      files.setProperty(S3Properties.KEY + key.id(), stored.get(), null);
     }
   }
 
-  /// The key of an id, unless it has expired.
+  /// The ids of the keys that a restore has suspended.
+  public Set<String> suspended() throws IOException {
+    return files.properties(S3Properties.KEY).entrySet().stream()
+        .filter(stored -> isSuspended(stored.getValue()))
+        .map(stored -> stored.getKey().substring(S3Properties.KEY.length()))
+        .collect(Collectors.toSet());
+  }
+
+  /// Lets a suspended key work again. It is no error if it is not suspended.
+  ///
+  /// @throws StorageException.NotFound if it has been revoked meanwhile
+  public void confirm(AccessKey key) throws IOException {
+    var stored =
+        files.property(S3Properties.KEY + key.id()).orElseThrow(() -> notFound(key.name()));
+    files.setProperty(S3Properties.KEY + key.id(), stored, unmarked(stored));
+  }
+
+  /// The key of an id, unless it has expired or is suspended.
   Optional<Issued> valid(String id) throws IOException {
     var stored =
-        ID.matcher(id).matches() ? files.property(PROPERTY + id) : Optional.<String>empty();
-    if (stored.isEmpty()) {
+        ID.matcher(id).matches() ? files.property(S3Properties.KEY + id) : Optional.<String>empty();
+    if (stored.isEmpty() || isSuspended(stored.get())) {
       return Optional.empty();
     }
     var issued = parse(stored.get());
     var end = issued.key().expiresAt();
     return end == null || clock.instant().isBefore(end) ? Optional.of(issued) : Optional.empty();
+  }
+
+  private static boolean isSuspended(String stored) {
+    return stored.startsWith(S3Properties.SUSPENDED);
+  }
+
+  private static String unmarked(String stored) {
+    return isSuspended(stored) ? stored.substring(S3Properties.SUSPENDED.length()) : stored;
+  }
+
+  private static StorageException notFound(String name) {
+    return new StorageException.NotFound(
+        "there is no key '%s'; 'lumeo access-key list' shows them".formatted(name));
   }
 
   private static String prefix(String limit) throws StorageException {

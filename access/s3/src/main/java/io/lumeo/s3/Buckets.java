@@ -5,13 +5,11 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileQuery.Scope;
 import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.S3Properties;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Comparator;
-import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -23,7 +21,6 @@ final class Buckets {
   static final String NAME_RULE =
       "the name of a bucket has 3 to 63 small letters, digits, dots and hyphens, with a letter or digit at both ends and beside each dot, and is no IP address";
 
-  private static final String PROPERTY = "s3/bucket/";
   private static final Pattern NAME =
       Pattern.compile(
           "(?!.*(\\.\\.|\\.-|-\\.))(?!\\d+(\\.\\d+){3}$)[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
@@ -52,8 +49,9 @@ final class Buckets {
       query = page.next();
     }
     files
-        .properties(PROPERTY)
-        .forEach((key, time) -> buckets.put(key.substring(PROPERTY.length()), Instant.parse(time)));
+        .properties(S3Properties.BUCKET)
+        .forEach((key, time) ->
+            buckets.put(key.substring(S3Properties.BUCKET.length()), Instant.parse(time)));
     return buckets;
   }
 
@@ -68,14 +66,21 @@ final class Buckets {
   void requireAndKeep(String bucket) throws IOException {
     if (!isKept(bucket)) {
       requireFiles(bucket);
-      create(bucket);
+      try {
+        create(bucket);
+      } catch (ClusterException e) {
+        // Masters without memory must still take deletions; what else follows, they refuse too.
+        if (e.code() != ClusterException.Code.NO_SPACE) {
+          throw e;
+        }
+      }
     }
   }
 
   /// It is no error if it exists.
   void create(String bucket) throws IOException {
     try {
-      files.setProperty(PROPERTY + bucket, null, clock.instant().toString());
+      files.setProperty(S3Properties.BUCKET + bucket, null, clock.instant().toString());
     } catch (ClusterException e) {
       if (e.code() != ClusterException.Code.STALE) {
         throw e;
@@ -85,50 +90,28 @@ final class Buckets {
 
   /// A file that arrives meanwhile is not lost: with it the bucket exists again.
   void delete(String bucket) throws IOException {
-    var kept = files.property(PROPERTY + bucket);
+    var kept = files.property(S3Properties.BUCKET + bucket);
     if (hasFiles(bucket)) {
       throw Code.BUCKET_NOT_EMPTY.because("the bucket has objects, versions or delete markers");
     }
     if (kept.isEmpty()) {
       throw missing();
     }
-    endVersioning(bucket + "/");
-    files.setProperty(PROPERTY + bucket, kept.get(), null);
+    files.endVersioning(bucket);
+    files.setProperty(S3Properties.BUCKET + bucket, kept.get(), null);
   }
 
   boolean isVersioned(String bucket) throws IOException {
-    return rule(files.rules(), bucket + "/").keepVersions().isPositive();
+    return FolderRule.of(bucket + "/", files.rules()).keepVersions().isPositive();
   }
 
   /// A rule that keeps versions for a limited time stays as it is.
   void enableVersioning(String bucket) throws IOException {
-    var rule = rule(files.rules(), bucket + "/");
-    if (!rule.keepVersions().isPositive()) {
-      files.setRule(changed(rule, bucket + "/", FolderRule.FOREVER));
-    }
-  }
-
-  /// Removes the folder's rule if it says no more than [#enableVersioning] did.
-  private void endVersioning(String folder) throws IOException {
-    var rules = files.rules();
-    if (rules.contains(changed(rule(rules, ""), folder, FolderRule.FOREVER))) {
-      files.removeRule(folder);
-    }
-  }
-
-  private static FolderRule changed(FolderRule rule, String prefix, Duration keepVersions) {
-    return new FolderRule(prefix, keepVersions, rule.keepTrash(), rule.redundancy());
-  }
-
-  private static FolderRule rule(List<FolderRule> rules, String folder) {
-    return rules.stream()
-        .filter(rule -> folder.startsWith(rule.prefix()))
-        .max(Comparator.comparingInt(rule -> rule.prefix().length()))
-        .orElseThrow();
+    files.enableVersioning(bucket);
   }
 
   private boolean isKept(String bucket) throws IOException {
-    return files.property(PROPERTY + bucket).isPresent();
+    return files.property(S3Properties.BUCKET + bucket).isPresent();
   }
 
   private void requireFiles(String bucket) throws IOException {

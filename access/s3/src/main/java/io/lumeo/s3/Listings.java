@@ -106,7 +106,7 @@ final class Listings {
     var after = afterKey.isEmpty() ? "" : call.bucket() + "/" + afterKey;
     var page =
         limit == 0
-            ? new FilePage(List.of(), List.of(), null)
+            ? new FilePage(List.of(), List.of(), null, false)
             : files.list(new FileQuery(scope, path, delimiter, after, afterVersion, limit));
     if (page.files().isEmpty() && page.folders().isEmpty()) {
       buckets.require(call.bucket());

@@ -8,14 +8,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.VolumeInfo;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.TreeMap;
 
 /// What happens when masters die or are cut off, and how soon. Times are simulated.
 class MasterFailuresTest {
@@ -82,6 +87,33 @@ class MasterFailuresTest {
     assertThat(Duration.ofNanos(it.cluster.clock.nanos() - back)).isLessThan(seconds(10));
     assertThat(it.status().stale()).isFalse();
     assertThat(it.status().datanodes()).allMatch(ClusterStatus.Datanode::up);
+  }
+
+  @SeededTest(seeds = 1, nightly = 100)
+  void withoutAMajorityFilesAreListedAsPossiblyOldButNoKeyIsGivenOut(Random random)
+      throws IOException {
+    var it = new Scenario(random);
+    var empty = new FileChange.Content(0, 0, null, "etag");
+    var put = new FileChange.Put("a", empty, new TreeMap<>(), Precondition.NONE);
+    var file = it.cluster.call(new FileRequest.Change(1, put));
+    var query = FileQuery.of(FileQuery.Scope.CURRENT, "", "/");
+    assertThat(it.cluster.call(new FileRequest.ListFiles(query, true)).stale()).isFalse();
+    var left = it.cluster.leader();
+    it.followers().forEach(it.cluster::kill);
+
+    var page = it.ask(left, new FileRequest.ListFiles(query, true));
+
+    assertThat(page.stale()).isTrue();
+    assertThat(page.files()).containsExactly(file.version());
+    assertThat(it.ask(left, new FileRequest.GetVersion(file.id(), true)))
+        .isEqualTo(new FileRequest.Found(file.version(), true));
+    for (var request :
+        List.<FileRequest<?>>of(
+            new FileRequest.ListFiles(query, false),
+            new FileRequest.GetVersion(file.id(), false),
+            new FileRequest.GetProperty("s3/key/A"))) {
+      assertRefused(() -> it.ask(left, request), Code.NOT_LEADER, "master");
+    }
   }
 
   @SeededTest(seeds = 3, nightly = 100)

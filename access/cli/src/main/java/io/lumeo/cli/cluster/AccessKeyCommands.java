@@ -13,6 +13,7 @@ import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
@@ -25,14 +26,25 @@ import picocli.CommandLine.Parameters;
 /// `lumeo access-key`: the keys with which programs use a cluster's files over S3.
 @Command(name = "access-key", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
 public final class AccessKeyCommands {
-  private static final List<Column<AccessKey>> COLUMNS =
+  private static final List<Column<Listed>> COLUMNS =
       List.of(
-          Column.text("NAME", AccessKey::name),
-          Column.text("ID", AccessKey::id),
+          Column.text("NAME", Listed::name),
+          Column.text("ID", Listed::id),
           Column.text("ROLE", key -> Records.word(key.role())),
           Column.text("FOR", key -> reach(key.prefixes())),
-          Column.text("CREATED", AccessKey::createdAt),
-          Column.text("EXPIRES", AccessKey::expiresAt));
+          Column.text("CREATED", Listed::createdAt),
+          Column.text("EXPIRES", Listed::expiresAt),
+          Column.text("SUSPENDED", key -> key.suspended() ? "yes" : "no"));
+
+  /// An [AccessKey], and whether a restore has suspended it.
+  record Listed(
+      String name,
+      String id,
+      Role role,
+      List<String> prefixes,
+      Instant createdAt,
+      @Nullable Instant expiresAt,
+      boolean suspended) {}
 
   private final StorageSystems systems;
   private final Console console;
@@ -95,7 +107,34 @@ public final class AccessKeyCommands {
   @Command(name = "list", description = "Lists the keys, without their secrets.")
   void list(@Mixin ClusterOptions options) throws StorageFailure, IOException {
     var cluster = ChosenCluster.of(options, systems, console);
-    printer(options).list(with(cluster, "list the keys", AccessKeys::all), COLUMNS);
+    printer(options).list(with(cluster, "list the keys", AccessKeyCommands::listed), COLUMNS);
+  }
+
+  @Command(
+      name = "confirm",
+      description = {
+        "Lets a key work again that a restore of the masters has suspended.",
+        "Be sure that it was not revoked after the backup was taken."
+      })
+  void confirm(
+      @Mixin ClusterOptions options,
+      @Parameters(paramLabel = "KEY", description = "Its name or id.") String name)
+      throws StorageFailure, IOException {
+    var cluster = ChosenCluster.of(options, systems, console);
+    var key = with(cluster, "confirm the key", keys -> keys.named(name));
+    cluster.change(
+        "key.confirm",
+        "keys/" + key.name(),
+        "confirm the access key %s, %s".formatted(key.name(), key.id()),
+        () ->
+            with(
+                cluster,
+                "confirm the key",
+                keys -> {
+                  keys.confirm(key);
+                  return key;
+                }));
+    printer(options).done("key '%s' confirmed".formatted(key.name()), key);
   }
 
   @Command(
@@ -140,6 +179,21 @@ public final class AccessKeyCommands {
     } catch (IOException e) {
       throw ClusterAdministration.failure(what, e);
     }
+  }
+
+  private static List<Listed> listed(AccessKeys keys) throws IOException {
+    var suspended = keys.suspended();
+    return keys.all().stream()
+        .map(key ->
+            new Listed(
+                key.name(),
+                key.id(),
+                key.role(),
+                key.prefixes(),
+                key.createdAt(),
+                key.expiresAt(),
+                suspended.contains(key.id())))
+        .toList();
   }
 
   private static String reach(List<String> prefixes) {

@@ -150,7 +150,7 @@ public final class ClientCommands {
 
   @Command(name = "list", description = "Lists the files and folders whose paths begin alike.")
   void list(@Mixin FileListOptions options) throws StorageFailure, IOException {
-    var rows = withFiles(options, "list the files", files -> options.rows(files, console));
+    var rows = options.rows(cluster(options).administration(), console);
     options.output().to(console).list(rows, FileText.ROWS);
   }
 

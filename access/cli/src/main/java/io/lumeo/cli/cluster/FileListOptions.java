@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
+import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -47,12 +49,14 @@ final class FileListOptions extends ClusterOptions {
       description = "Stop at the first path after so many rows (default: 100000).")
   int limit = 100_000;
 
-  List<FileText.Row> rows(FileStore files, Console console) throws IOException {
+  List<FileText.Row> rows(ClusterAdministration cluster, Console console)
+      throws StorageFailure, IOException {
     if (Stream.of(versions, trash, uploads).filter(given -> given).count() > 1 || limit < 1) {
       throw new StorageException.InvalidArgument(
           "give only one of --versions, --trash and --uploads, and a limit of at least 1");
     }
-    var rows = uploads ? uploads(files) : files(files);
+    var rows =
+        uploads ? cluster.withFiles("list the uploads", this::uploads) : files(cluster, console);
     for (int end = limit; end < rows.size(); end++) {
       var last = rows.get(end - 1).path();
       if (!rows.get(end).path().equals(last)) {
@@ -63,7 +67,8 @@ final class FileListOptions extends ClusterOptions {
     return rows;
   }
 
-  private List<FileText.Row> files(FileStore files) throws IOException {
+  private List<FileText.Row> files(ClusterAdministration cluster, Console console)
+      throws StorageFailure, IOException {
     var scope = versions ? FileQuery.Scope.VERSIONS : FileQuery.Scope.CURRENT;
     var query =
         new FileQuery(
@@ -74,14 +79,20 @@ final class FileListOptions extends ClusterOptions {
             0,
             FileQuery.MAX_LIMIT);
     var rows = new ArrayList<FileText.Row>();
+    boolean leaderless = cluster.status().stale();
+    boolean stale = false;
     while (query != null && !isEnough(rows)) {
-      var page = files.list(query);
+      var page = cluster.listFiles(query, leaderless);
+      stale |= page.stale();
       Stream.concat(
               page.folders().stream().map(FileText.Row::ofFolder),
               page.files().stream().map(file -> FileText.Row.of(file, trash)))
           .sorted(Comparator.comparing(row -> row.path().getBytes(UTF_8), Arrays::compareUnsigned))
           .forEach(rows::add);
       query = page.next();
+    }
+    if (stale) {
+      console.warn("no majority of the masters answers, so this list may be old");
     }
     return rows;
   }

@@ -68,6 +68,11 @@ final class RestoreText {
           "%s has missed the restore and is kept out; restore again, or 'lumeo cluster discard' it"
               .formatted(node));
     }
+    if (!report.suspendedKeys().isEmpty()) {
+      printer.line(
+          "S3 access keys that are suspended, since any may have been revoked after the backup: %d; see 'lumeo access-key list', and confirm or revoke each"
+              .formatted(report.suspendedKeys().size()));
+    }
   }
 
   /// What is lost if this is discarded.

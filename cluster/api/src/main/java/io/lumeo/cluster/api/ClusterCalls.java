@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /// How the routes of a master ask the cluster: by its protocol, as commands do, with the master's
@@ -62,13 +63,26 @@ public final class ClusterCalls {
 
   /// The leader's status; without a leader this master's own, marked as stale.
   ClusterStatus status() throws IOException {
+    return leaderElseSelf(AdminRequest.Status::new, ELECTION);
+  }
+
+  /// The leader's answer; without a leader this master's own, marked as stale. A leader that is
+  /// only slow is waited for.
+  ///
+  /// @param question is told whether the answer may be stale
+  <R extends Record> R leaderElseSelf(Function<Boolean, Request<R>> question) throws IOException {
+    return leaderElseSelf(question, ATTEMPT);
+  }
+
+  private <R extends Record> R leaderElseSelf(
+      Function<Boolean, Request<R>> question, Duration attempt) throws IOException {
     try {
-      return await(() -> masters.call(new AdminRequest.Status(false), ELECTION, ELECTION));
+      return await(() -> masters.call(question.apply(false), attempt, ELECTION));
     } catch (ClusterException e) {
       if (e.code() != Code.NOT_LEADER && e.code() != Code.UNREACHABLE) {
         throw e;
       }
-      return node(self, new AdminRequest.Status(true));
+      return node(self, question.apply(true));
     }
   }
 

@@ -28,13 +28,18 @@ public final class FileRoutes {
   /// A page of files.
   ///
   /// @param nextAfter with `nextAfterVersion` what asks for the next page; null after the last
+  /// @param stale whether no master had a majority, so that this may be old
   record Listing(
       List<FileVersion> files,
       List<String> folders,
       @Nullable String nextAfter,
-      long nextAfterVersion) {}
+      long nextAfterVersion,
+      boolean stale) {}
 
   /// A [FileVersion] with its [FileHealth].
+  ///
+  /// @param health null if it is stale: only a leader knows it
+  /// @param stale whether no master had a majority, so that this may be old
   record Description(
       long id,
       String path,
@@ -44,7 +49,8 @@ public final class FileRoutes {
       Map<String, String> metadata,
       boolean deleteMarker,
       boolean latest,
-      FileHealth health) {}
+      @Nullable FileHealth health,
+      boolean stale) {}
 
   private final ClusterCalls calls;
 
@@ -117,15 +123,26 @@ public final class FileRoutes {
             request.query("after").orElse(""),
             request.number("after_version", 0, Long.MAX_VALUE, 0),
             (int) request.number("limit", 1, FileQuery.MAX_LIMIT, FileQuery.MAX_LIMIT));
-    var page = calls.leader(new FileRequest.ListFiles(query));
+    var page = calls.leaderElseSelf(stale -> new FileRequest.ListFiles(query, stale));
     var next = page.next();
     return next == null
-        ? new Listing(page.files(), page.folders(), null, 0)
-        : new Listing(page.files(), page.folders(), next.after(), next.afterVersion());
+        ? new Listing(page.files(), page.folders(), null, 0, page.stale())
+        : new Listing(
+            page.files(), page.folders(), next.after(), next.afterVersion(), page.stale());
   }
 
   private Description describe(ApiRequest request) throws IOException {
-    var file = version(request);
+    long id = FileBodyRoutes.id(request);
+    var found = calls.leaderElseSelf(stale -> new FileRequest.GetVersion(id, stale));
+    var file = found.version();
+    if (file == null) {
+      throw found.stale()
+          ? new ClusterException(
+              Code.NOT_LEADER,
+              "this master knows no file %d, but has no majority and may be behind; ask again when the others run"
+                  .formatted(id))
+          : FileVersion.notFound(id);
+    }
     return new Description(
         file.id(),
         file.path(),
@@ -135,7 +152,8 @@ public final class FileRoutes {
         file.metadata(),
         file.deleteMarker(),
         file.latest(),
-        calls.leader(new FileRequest.GetHealth(file.id())));
+        found.stale() ? null : calls.leader(new FileRequest.GetHealth(id)),
+        found.stale());
   }
 
   private FileVersion version(ApiRequest request) throws IOException {
@@ -143,7 +161,7 @@ public final class FileRoutes {
   }
 
   private FileVersion version(long id) throws IOException {
-    var found = calls.leader(new FileRequest.GetVersion(id)).version();
+    var found = calls.leader(new FileRequest.GetVersion(id, false)).version();
     if (found == null) {
       throw FileVersion.notFound(id);
     }

@@ -8,6 +8,9 @@ import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
+import io.lumeo.cluster.protocol.FilePage;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
@@ -218,6 +221,14 @@ public final class ClusterAdministration {
     } catch (ClusterException e) {
       throw ClusterFailures.of(what, e);
     }
+  }
+
+  /// A page of files. It needs no datanode.
+  ///
+  /// @param stale whether any master may answer; the page then says if it may be old
+  public FilePage listFiles(FileQuery query, boolean stale) throws StorageFailure {
+    return masters.with(
+        "list the files", client -> client.call(new FileRequest.ListFiles(query, stale)));
   }
 
   /// A failure of the files in the terms of the storage model.

@@ -124,7 +124,7 @@ public final class ClusterFiles implements FileStore, Closeable {
 
   @Override
   public Optional<FileVersion> version(long id) throws IOException {
-    return Optional.ofNullable(ask(new FileRequest.GetVersion(id)).version());
+    return Optional.ofNullable(ask(new FileRequest.GetVersion(id, false)).version());
   }
 
   @Override
@@ -158,7 +158,7 @@ public final class ClusterFiles implements FileStore, Closeable {
 
   @Override
   public FilePage list(FileQuery query) throws IOException {
-    return ask(new FileRequest.ListFiles(query));
+    return ask(new FileRequest.ListFiles(query, false));
   }
 
   @Override
@@ -292,8 +292,18 @@ public final class ClusterFiles implements FileStore, Closeable {
   }
 
   @Override
+  public void enableVersioning(String bucket) throws IOException {
+    change(new FileChange.EnableVersioning(bucket));
+  }
+
+  @Override
+  public void endVersioning(String bucket) throws IOException {
+    change(new FileChange.EndVersioning(bucket));
+  }
+
+  @Override
   public Optional<String> property(String key) throws IOException {
-    return Optional.ofNullable(ask(new FileRequest.ListProperties(key, key, 1)).values().get(key));
+    return Optional.ofNullable(ask(new FileRequest.GetProperty(key)).value());
   }
 
   @Override

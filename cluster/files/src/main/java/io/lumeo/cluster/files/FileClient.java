@@ -56,7 +56,10 @@ public final class FileClient {
   /// After `UNREACHABLE` or `NOT_LEADER` it may or may not have been made.
   public CompletableFuture<FileRequest.Changed> change(FileChange change) {
     var changed = around.change(change);
-    return change instanceof FileChange.SetRule || change instanceof FileChange.RemoveRule
+    return change instanceof FileChange.SetRule
+            || change instanceof FileChange.RemoveRule
+            || change instanceof FileChange.EnableVersioning
+            || change instanceof FileChange.EndVersioning
         ? Surroundings.andFinally(changed, () -> rules = null)
         : changed;
   }

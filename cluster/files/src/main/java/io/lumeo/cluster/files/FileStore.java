@@ -116,11 +116,19 @@ public interface FileStore {
   /// Ascending by prefix; the first has the empty one.
   List<FolderRule> rules() throws IOException;
 
+  /// Fails with `DENIED` on a gateway, as [#removeRule] does.
   void setRule(FolderRule rule) throws IOException;
 
   void removeRule(String prefix) throws IOException;
 
-  // Properties: small records of those who serve files, such as buckets and access keys
+  /// As [io.lumeo.cluster.protocol.FileChange.EnableVersioning].
+  void enableVersioning(String bucket) throws IOException;
+
+  /// As [io.lumeo.cluster.protocol.FileChange.EndVersioning].
+  void endVersioning(String bucket) throws IOException;
+
+  // Properties: small records of those who serve files, such as buckets and access keys. A gateway
+  // may list and set only those of buckets.
 
   Optional<String> property(String key) throws IOException;
 

@@ -45,13 +45,15 @@ final class FileService {
     return switch (request) {
       case FileRequest.Change(var id, var change) -> change(id, change);
       case FileRequest.Head(var path) -> read(files -> found(files.head(path)));
-      case FileRequest.GetVersion(var id) -> read(files -> found(files.version(id)));
-      case FileRequest.ListFiles(var query) -> read(files -> files.list(query));
+      case FileRequest.GetVersion(var id, _) -> read(files -> found(files.version(id)));
+      case FileRequest.ListFiles(var query, _) -> read(files -> files.list(query));
       case FileRequest.Locate(var id, var position) -> read(files -> files.locate(id, position));
       case FileRequest.GetUpload(var id, var after) -> read(files -> files.parts(id, after));
       case FileRequest.ListUploads page ->
           read(files -> new FileRequest.Uploads(files.uploads(page)));
       case FileRequest.ListRules _ -> read(files -> new FileRequest.Rules(files.rules()));
+      case FileRequest.GetProperty(var key) ->
+          read(files -> new FileRequest.Property(files.property(key).orElse(null)));
       case FileRequest.ListProperties page -> read(files -> files.properties(page));
       case FileRequest.GetTotals _ -> read(FileState::totals);
       case FileRequest.GetHealth(var id) ->
@@ -94,7 +96,7 @@ final class FileService {
   }
 
   private static FileRequest.Found found(Optional<FileVersion> version) {
-    return new FileRequest.Found(version.orElse(null));
+    return new FileRequest.Found(version.orElse(null), false);
   }
 
   private <R> CompletableFuture<R> read(Question<R> question) {

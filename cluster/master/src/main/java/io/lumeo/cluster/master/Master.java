@@ -9,6 +9,8 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.FilePage;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Network;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ProtocolVersion;
@@ -43,6 +45,7 @@ public final class Master implements Service {
   /// Figures to watch.
   ///
   /// @param metadataCount volumes, snapshots, extents and versions of files
+  /// @param fileMemoryRatio how much files take of the memory that they may have; 1 is all
   /// @param requests answered since the start
   /// @param apiLatencyMillis a moving average of the time to a successful answer
   /// @param heartbeatFailureRatio a moving average of the share of heartbeats that were due from
@@ -51,6 +54,7 @@ public final class Master implements Service {
       long term,
       boolean leader,
       long metadataCount,
+      double fileMemoryRatio,
       long requests,
       double apiLatencyMillis,
       double heartbeatFailureRatio) {}
@@ -68,7 +72,7 @@ public final class Master implements Service {
   private long loggedTerm;
   private long asked;
   private long requests;
-  private volatile Metrics metrics = new Metrics(0, false, 0, 0, 0, 0);
+  private volatile Metrics metrics = new Metrics(0, false, 0, 0, 0, 0, 0);
 
   /// Creates a master.
   ///
@@ -155,6 +159,13 @@ public final class Master implements Service {
           completedFuture(Administration.volumes(state, list, true));
       case AdminRequest.Status status when status.stale() ->
           completedFuture(new StatusReport(settings, state, log.status()).stale());
+      case FileRequest.ListFiles list when list.stale() -> {
+        var page = state.files().list(list.query());
+        yield completedFuture(new FilePage(page.files(), page.folders(), page.next(), true));
+      }
+      case FileRequest.GetVersion get when get.stale() ->
+          completedFuture(
+              new FileRequest.Found(state.files().version(get.id()).orElse(null), true));
       default -> failedFuture(failure);
     };
   }
@@ -176,6 +187,7 @@ public final class Master implements Service {
             (long) machine.state().volumeCount()
                 + machine.state().extentCount()
                 + machine.state().files().versionCount(),
+            machine.state().files().memoryRatio(),
             requests,
             latencyMillis.value(),
             leader == null ? 0 : leader.heartbeatFailureRatio());

@@ -144,6 +144,7 @@ final class Restoration implements Office {
             List.of(),
             List.of(),
             List.of(),
+            List.of(),
             List.of()));
   }
 

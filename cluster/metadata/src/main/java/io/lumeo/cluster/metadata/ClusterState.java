@@ -447,7 +447,8 @@ public final class ClusterState {
                 List.copyOf(backups.changed),
                 List.copyOf(backups.missingFiles),
                 new FoundExtents(tables).list(),
-                latecomers));
+                latecomers,
+                tables.files.suspendedKeys()));
   }
 
   private Views views() {

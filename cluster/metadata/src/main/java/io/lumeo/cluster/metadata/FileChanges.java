@@ -78,6 +78,8 @@ final class FileChanges {
       case FileChange.AbortUpload c -> abortUpload(c);
       case FileChange.SetRule c -> setRule(c.rule());
       case FileChange.RemoveRule c -> removeRule(c.prefix());
+      case FileChange.EnableVersioning c -> enableVersioning(folder(c.bucket()));
+      case FileChange.EndVersioning c -> endVersioning(folder(c.bucket()));
       case FileChange.SetProperty c -> setProperty(c);
       case FileChange.CreateSegment c -> segments.create(c.redundancy());
       case FileChange.SealSegment c -> segments.seal(c.segment());
@@ -334,11 +336,39 @@ final class FileChanges {
     files.rules.putIfAbsent("", FolderRule.DEFAULT);
   }
 
+  private void enableVersioning(String folder) throws ClusterException {
+    var rule = files.rule(folder);
+    if (rule.keepVersions().isZero()) {
+      setRule(versioned(folder, rule));
+    }
+  }
+
+  private void endVersioning(String folder) {
+    if (versioned(folder, files.rule("")).equals(files.rules.get(folder))
+        && !files.hasVersions(folder)) {
+      removeRule(folder);
+    }
+  }
+
+  private static FolderRule versioned(String folder, FolderRule like) {
+    return new FolderRule(folder, FolderRule.FOREVER, like.keepTrash(), like.redundancy());
+  }
+
+  private static String folder(String bucket) throws ClusterException {
+    if (FilePaths.checked(bucket).contains("/")) {
+      throw invalid("%s is no bucket; name a top folder, without a slash".formatted(bucket));
+    }
+    return bucket + "/";
+  }
+
   private void setProperty(FileChange.SetProperty change) throws ClusterException {
     var key = FilePaths.checked(change.key());
     var value = change.value();
     if (value != null) {
-      requireMemory();
+      var expected = change.expected();
+      if (expected == null || value.length() > expected.length()) {
+        requireMemory();
+      }
       if (FilePaths.bytesOf(value) > MAX_PROPERTY_BYTES) {
         throw invalid("property %s may have at most %d bytes".formatted(key, MAX_PROPERTY_BYTES));
       }
@@ -354,7 +384,7 @@ final class FileChanges {
     if (files.memoryBytes >= FileTables.MAX_MEMORY_BYTES) {
       throw new ClusterException(
           Code.NO_SPACE,
-          "the masters keep %d versions of files and have no memory for more; delete some for good"
+          "the masters keep %d versions of files and have no memory for more; delete some for good, with 'lumeo client delete --now'"
               .formatted(files.versions.size()));
     }
   }

@@ -59,7 +59,7 @@ final class FileListing {
         return unfinished();
       }
     }
-    return new FilePage(files, folders, null);
+    return new FilePage(files, folders, null, false);
   }
 
   private @Nullable String first() {
@@ -130,6 +130,6 @@ final class FileListing {
     var next =
         new FileQuery(
             query.scope(), query.prefix(), query.delimiter(), after, afterVersion, query.limit());
-    return new FilePage(files, folders, next);
+    return new FilePage(files, folders, next, false);
   }
 }

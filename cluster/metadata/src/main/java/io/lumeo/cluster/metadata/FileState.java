@@ -108,6 +108,11 @@ public final class FileState {
     return files.versions.size();
   }
 
+  /// The share that files take of the memory that they may have. From 1 on, new ones are refused.
+  public double memoryRatio() {
+    return (double) files.memoryBytes / FileTables.MAX_MEMORY_BYTES;
+  }
+
   /// Visits all segments.
   public FileTotals totals() {
     long liveBytes = 0;
@@ -155,6 +160,10 @@ public final class FileState {
 
   public List<FolderRule> rules() {
     return List.copyOf(files.rules.values());
+  }
+
+  public Optional<String> property(String key) {
+    return Optional.ofNullable(files.properties.get(key));
   }
 
   public FileRequest.Properties properties(FileRequest.ListProperties page) {

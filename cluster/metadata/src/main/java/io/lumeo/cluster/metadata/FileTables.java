@@ -4,13 +4,16 @@ import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.S3Properties;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The state of files, and the few ways to change it that keep its counts and indexes right.
@@ -69,6 +72,12 @@ final class FileTables {
     var row = current.get(path);
     var older = row == null ? history.get(path) : null;
     return older == null ? row : older.getLast();
+  }
+
+  /// Whether some version or delete marker has a path that begins so.
+  boolean hasVersions(String prefix) {
+    return Stream.of(current.ceilingKey(prefix), history.ceilingKey(prefix))
+        .anyMatch(path -> path != null && path.startsWith(prefix));
   }
 
   /// The last version of a deleted file.
@@ -158,6 +167,28 @@ final class FileTables {
   void setProperty(String key, @Nullable String value) {
     var old = value == null ? properties.remove(key) : properties.put(key, value);
     memoryBytes += memoryBytes(key, value) - memoryBytes(key, old);
+  }
+
+  /// Of the access keys of S3, those that are not suspended yet.
+  void suspendKeys() {
+    new TreeMap<>(keys())
+        .forEach((key, value) -> {
+          if (!value.startsWith(S3Properties.SUSPENDED)) {
+            setProperty(key, S3Properties.SUSPENDED + value);
+          }
+        });
+  }
+
+  /// Their ids.
+  List<String> suspendedKeys() {
+    return keys().entrySet().stream()
+        .filter(key -> key.getValue().startsWith(S3Properties.SUSPENDED))
+        .map(key -> key.getKey().substring(S3Properties.KEY.length()))
+        .toList();
+  }
+
+  private SortedMap<String, String> keys() {
+    return properties.subMap(S3Properties.KEY, FilePaths.beyond(S3Properties.KEY));
   }
 
   private static long memoryBytes(String key, @Nullable String value) {

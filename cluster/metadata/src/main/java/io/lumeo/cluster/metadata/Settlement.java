@@ -70,6 +70,7 @@ public final class Settlement {
     tables.backups.restoredAt = at;
     endLeasesAndTokens();
     takeRevocations();
+    tables.files.suspendKeys(); // nobody but the lost masters knew which were revoked since
     takeDatanodes();
     abandonCoding();
     locateExtents();

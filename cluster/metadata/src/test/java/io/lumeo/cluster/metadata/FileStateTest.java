@@ -56,6 +56,47 @@ class FileStateTest {
   }
 
   @Test
+  void versioningOfABucketNeverShortensWhatARuleKeeps() {
+    rule("brief/", HOUR, HOUR);
+    var before = files().rules();
+    apply(new FileChange.EnableVersioning("brief"));
+    apply(new FileChange.EndVersioning("brief"));
+    refuse(Code.INVALID, new FileChange.EnableVersioning("brief/part"));
+    assertEquals(before, files().rules());
+
+    apply(new FileChange.EnableVersioning("bucket"));
+    long version = put("bucket/a");
+    long marker = apply(new FileChange.Delete("bucket/a", Precondition.NONE));
+    apply(new FileChange.EndVersioning("bucket"));
+    assertEquals(FolderRule.FOREVER, FolderRule.of("bucket/a", files().rules()).keepVersions());
+
+    apply(new FileChange.Purge(version));
+    apply(new FileChange.Purge(marker));
+    apply(new FileChange.EndVersioning("bucket"));
+    assertEquals(before, files().rules());
+  }
+
+  @Test
+  void withoutMemoryNewFilesAreRefusedUntilOldOnesAreDeleted() {
+    var value = "x".repeat(20_000);
+    var versions = new ArrayList<Long>();
+    for (int key = 0; files().memoryRatio() < 0.9999; key++) {
+      decide(command(new FileChange.SetProperty("filler/" + key, null, value)));
+    }
+    while (files().memoryRatio() < 1) {
+      versions.add(decide(command(putting("old/" + versions.size(), Precondition.NONE))));
+    }
+
+    var refused = cluster.state.apply(command(putting("new", Precondition.NONE)));
+    assertEquals(Code.NO_SPACE, assertInstanceOf(Outcome.Refused.class, refused).code());
+
+    decide(command(new FileChange.SetProperty("filler/0", value, value.substring(1))));
+    decide(command(new FileChange.Delete("old/0", Precondition.NONE)));
+    versions.forEach(version -> decide(command(new FileChange.Purge(version))));
+    decide(command(putting("new", Precondition.NONE)));
+  }
+
+  @Test
   void versionsAndTrashAreKeptAsLongAsTheLongestPrefixSays() {
     rule("a/", HOUR, HOUR.multipliedBy(3));
     rule("a/b", Duration.ZERO, Duration.ZERO);

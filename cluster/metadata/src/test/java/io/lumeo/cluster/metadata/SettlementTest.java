@@ -15,6 +15,8 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
 import io.lumeo.cluster.protocol.Enrolled;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
@@ -103,6 +105,21 @@ class SettlementTest {
     assertEquals(List.of(new Enrolled(before, 1), since), settled(census).enrolled());
     census.setRevoked(null);
     assertEquals(List.of(), settled(census).enrolled());
+  }
+
+  @Test
+  void theAccessKeysOfABackupAreSuspendedOnceAndItsBucketsAreNot() throws IOException {
+    Map.of("s3/key/A", "a", "s3/key/B", "suspended b", "s3/bucket/c", "c")
+        .forEach((key, value) ->
+            old.apply(
+                new Command.ChangeFiles(
+                    0, new FileChange.SetProperty(key, null, value), Instant.EPOCH)));
+
+    assertEquals(List.of("A", "B"), restore(image(old.state), "d1").suspendedKeys());
+
+    assertEquals(
+        Map.of("s3/key/A", "suspended a", "s3/key/B", "suspended b", "s3/bucket/c", "c"),
+        restored.state.files().properties(new FileRequest.ListProperties("", "", 9)).values());
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.network;
 
-import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.Request;
@@ -84,14 +83,14 @@ public final class AdminClient implements AutoCloseable {
   /// @throws ClusterException what the leader answered; or `UNREACHABLE` or `NOT_LEADER`, and then
   ///   a change may or may not have been made
   /// @throws InterruptedIOException if the thread is interrupted
-  public <R extends Record> R call(AdminRequest<R> request) throws IOException {
+  public <R extends Record> R call(Request<R> request) throws IOException {
     return call(request, ATTEMPT, TIMEOUT);
   }
 
   /// The same with other timeouts.
   ///
   /// @param attempt how long to wait for one master
-  public <R extends Record> R call(AdminRequest<R> request, Duration attempt, Duration timeout)
+  public <R extends Record> R call(Request<R> request, Duration attempt, Duration timeout)
       throws IOException {
     return await(() -> client.call(request, attempt, timeout));
   }

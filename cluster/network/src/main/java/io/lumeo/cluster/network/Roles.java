@@ -8,12 +8,14 @@ import static io.lumeo.cluster.protocol.Peer.Role.MASTER;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.S3Properties;
 
 /// Who may send which request, and who may answer it. An administrator may act as a gateway, to
 /// read snapshots and write copies.
@@ -40,7 +42,8 @@ final class Roles {
       case MasterRequest.Acquire acquire -> isGateway(from, acquire.gateway());
       case MasterRequest<?> _, AdminRequest.ListVolumes _ -> gateway;
       case AdminRequest<?> _ -> role == ADMIN || role == MASTER;
-      case FileRequest<?> _ -> gateway || role == MASTER;
+      case FileRequest<?> file ->
+          role == ADMIN || role == MASTER || (role == GATEWAY && isForGateways(file));
       case JoinRequest.Join _ -> true;
     };
   }
@@ -50,6 +53,20 @@ final class Roles {
       case DatanodeRequest<?> _ -> role == DATANODE;
       case GatewayRequest<?> _ -> role == GATEWAY || role == ADMIN;
       case MasterRequest<?> _, AdminRequest<?> _, FileRequest<?> _, JoinRequest _ -> role == MASTER;
+    };
+  }
+
+  /// A gateway serves files and buckets. It gets the access key that a request names, to prove its
+  /// signature; but it cannot list keys, or change them or rules.
+  private static boolean isForGateways(FileRequest<?> request) {
+    return switch (request) {
+      case FileRequest.Change(_, FileChange.SetRule _),
+          FileRequest.Change(_, FileChange.RemoveRule _) ->
+          false;
+      case FileRequest.Change(_, FileChange.SetProperty change) ->
+          change.key().startsWith(S3Properties.BUCKET);
+      case FileRequest.ListProperties page -> page.prefix().startsWith(S3Properties.BUCKET);
+      default -> true;
     };
   }
 

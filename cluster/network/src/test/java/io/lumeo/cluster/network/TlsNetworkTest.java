@@ -11,6 +11,9 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.Lease;
 import io.lumeo.cluster.protocol.MasterRequest;
@@ -162,6 +165,34 @@ class TlsNetworkTest {
     var renew = RecordSamples.of(MasterRequest.Renew.class).getFirst();
     assertThat(Roles.maySend(new Peer(Role.GATEWAY, renew.status().node()), renew)).isTrue();
     assertThat(Roles.maySend(new Peer(Role.GATEWAY, "another"), renew)).isFalse();
+  }
+
+  @Test
+  void aGatewayKeepsBucketsButNeitherKeysNorRules() {
+    var gateway = new Peer(Role.GATEWAY, "g");
+    for (var request :
+        List.<Request<?>>of(
+            change(new FileChange.SetProperty("s3/key/LUMEO1", null, "an administrator's")),
+            change(new FileChange.SetProperty("s3/key/LUMEO1", "an administrator's", null)),
+            change(new FileChange.SetRule(FolderRule.DEFAULT)),
+            change(new FileChange.RemoveRule("bucket/")),
+            new FileRequest.ListProperties("s3/key/", "", 1),
+            new FileRequest.ListProperties("s3/", "s3/bucket/", 1))) {
+      assertThat(Roles.maySend(gateway, request)).as("%s", request).isFalse();
+      assertThat(Roles.maySend(new Peer(Role.ADMIN, "a"), request)).as("%s", request).isTrue();
+    }
+    assertThat(
+            List.<Request<?>>of(
+                change(new FileChange.SetProperty("s3/bucket/b", null, "now")),
+                change(new FileChange.EnableVersioning("b")),
+                change(new FileChange.EndVersioning("b")),
+                new FileRequest.ListProperties("s3/bucket/", "", 1),
+                new FileRequest.GetProperty("s3/key/LUMEO1")))
+        .allMatch(request -> Roles.maySend(gateway, request));
+  }
+
+  private static FileRequest.Change change(FileChange change) {
+    return new FileRequest.Change(1, change);
   }
 
   @Test

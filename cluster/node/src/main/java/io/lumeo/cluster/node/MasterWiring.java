@@ -146,6 +146,10 @@ final class MasterWiring implements NodeReport {
     metrics.gauge(
         "raft_silent_members", "Masters that the leader does not hear.", status.silent().size());
     metrics.gauge("metadata_count", "Volumes, snapshots and extents.", figures.metadataCount());
+    metrics.gauge(
+        "file_metadata_ratio",
+        "The share that files take of the memory that a master gives them; at 1 new ones are refused.",
+        figures.fileMemoryRatio());
     metrics.counter("api_requests_total", "Requests answered.", figures.requests());
     metrics.gauge(
         "api_latency_ms", "The recent mean time to answer a request.", figures.apiLatencyMillis());

@@ -67,7 +67,12 @@ class NodeTest {
       var layout = cluster.layout();
       assertThat(get(layout.node("master-1"), "/metrics"))
           .containsPattern("(?m)^lumeofs_raft_is_leader\\{cluster=\".*\",node=\"master-1\"} 1$")
-          .contains("raft_term{", "metadata_count{", "api_latency_ms{", "heartbeat_failure_ratio{");
+          .contains(
+              "raft_term{",
+              "metadata_count{",
+              "file_metadata_ratio{",
+              "api_latency_ms{",
+              "heartbeat_failure_ratio{");
       assertThat(get(layout.node("datanode-1"), "/metrics"))
           .containsPattern("(?m)^lumeofs_chunk_count\\{.*} 1$")
           .containsPattern("(?m)^lumeofs_read_throughput_mbps\\{.*} 0\\.\\d+$")

@@ -82,6 +82,16 @@ public sealed interface FileChange {
 
   record RemoveRule(String prefix) implements FileChange {}
 
+  /// Makes a top folder keep its versions for ever, unless its rule keeps them for some time. This
+  /// and [EndVersioning] are all that a gateway may do to rules.
+  ///
+  /// @param bucket the folder's name, without a slash
+  record EnableVersioning(String bucket) implements FileChange {}
+
+  /// Removes the rule of a top folder, if it says no more than [EnableVersioning] did, and no
+  /// version is there that it keeps.
+  record EndVersioning(String bucket) implements FileChange {}
+
   record SetProperty(String key, @Nullable String expected, @Nullable String value)
       implements FileChange {}
 

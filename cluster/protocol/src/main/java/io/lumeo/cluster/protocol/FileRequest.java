@@ -6,7 +6,8 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /// What those who read and write files ask of the leading master. No request holds bytes of a file.
-/// Questions are answered only by a master that has confirmed that it leads.
+/// Questions are answered only by a master that has confirmed that it leads; those that have
+/// `stale` set also by any other, which marks its answer as possibly old.
 public sealed interface FileRequest<R extends Record> extends Request<R> {
   /// Makes a change.
   ///
@@ -23,11 +24,11 @@ public sealed interface FileRequest<R extends Record> extends Request<R> {
 
   record Head(String path) implements FileRequest<Found> {}
 
-  record GetVersion(long id) implements FileRequest<Found> {}
+  record GetVersion(long id, boolean stale) implements FileRequest<Found> {}
 
-  record Found(@Nullable FileVersion version) {}
+  record Found(@Nullable FileVersion version, boolean stale) {}
 
-  record ListFiles(FileQuery query) implements FileRequest<FilePage> {}
+  record ListFiles(FileQuery query, boolean stale) implements FileRequest<FilePage> {}
 
   /// A page of the spans of a version, from the one that holds the byte at `position` on.
   record Locate(long version, long position) implements FileRequest<Located> {}
@@ -50,6 +51,10 @@ public sealed interface FileRequest<R extends Record> extends Request<R> {
   record ListRules() implements FileRequest<Rules> {}
 
   record Rules(List<FolderRule> rules) {}
+
+  record GetProperty(String key) implements FileRequest<Property> {}
+
+  record Property(@Nullable String value) {}
 
   /// A page of the properties whose keys begin with `prefix`, from the key `from` on.
   record ListProperties(String prefix, String from, int limit) implements FileRequest<Properties> {}

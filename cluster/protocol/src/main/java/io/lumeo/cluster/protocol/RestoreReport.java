@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// @param missingFiles the first thousand files of the backup whose bytes are not where it has them
 /// @param found what belongs to none of them; it is kept until it is adopted or discarded
 /// @param latecomers datanodes that have missed the restore, and are kept out with what they hold
+/// @param suspendedKeys the ids of the backup's S3 access keys that are not yet confirmed or
+///   revoked
 public record RestoreReport(
     @Nullable Instant finishedAt,
     List<String> waitsFor,
@@ -20,7 +22,8 @@ public record RestoreReport(
     List<Changed> volumes,
     List<String> missingFiles,
     List<Found> found,
-    List<String> latecomers) {
+    List<String> latecomers,
+    List<String> suspendedKeys) {
 
   /// A volume or snapshot of the backup, or the hidden volume of a [Segment].
   ///
