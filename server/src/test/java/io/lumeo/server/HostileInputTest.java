@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.server.ApiDocument.Operation;
 import io.lumeo.server.SmallServer.Reply;
 import io.lumeo.storage.Json;
+import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -79,6 +81,7 @@ class HostileInputTest {
   @TempDir Path folder;
 
   private final List<String> wrong = new ArrayList<>();
+  private int places;
   private SmallServer server;
   private ApiDocument document;
   private ValidRequests valid;
@@ -99,7 +102,7 @@ class HostileInputTest {
   void noFieldOfABodyBreaksAnything() throws Exception {
     for (var operation : document.operations()) {
       for (var field : document.fields(operation)) {
-        for (var value : VALUES) {
+        for (var value : some(VALUES)) {
           send(
               operation,
               valid.path(operation) + valid.query(operation),
@@ -108,6 +111,16 @@ class HostileInputTest {
       }
     }
     assertThat(wrong).isEmpty();
+  }
+
+  /// A third of them, and another third for the next place; all in the nightly check.
+  private List<String> some(List<String> values) {
+    int thirds = Repetitions.of(1, 3);
+    int turn = places++;
+    return IntStream.range(0, values.size())
+        .filter(index -> (index + turn) % 3 < thirds)
+        .mapToObj(values::get)
+        .toList();
   }
 
   /// The valid body, or the first item if it is a list, with something else in one place.
@@ -125,7 +138,7 @@ class HostileInputTest {
   void noQueryBreaksAnything() throws Exception {
     for (var operation : document.operations()) {
       for (var name : operation.queries()) {
-        for (var word : WORDS) {
+        for (var word : some(WORDS)) {
           var query =
               valid.query(operation).replaceFirst("([?&]%s=)[^&]*".formatted(name), "$1" + word);
           send(operation, valid.path(operation) + query, valid.body(operation));
@@ -139,7 +152,7 @@ class HostileInputTest {
   void noNameInAPathBreaksAnything() throws Exception {
     for (var operation : document.operations()) {
       for (var place : operation.path().split("(?=\\{)|(?<=})", -1)) {
-        for (var word : place.startsWith("{") ? WORDS : List.<String>of()) {
+        for (var word : place.startsWith("{") ? some(WORDS) : List.<String>of()) {
           var path = operation.path().replace(place, word).replaceAll("\\{\\w+}", "none");
           send(operation, path + valid.query(operation), valid.body(operation));
         }
