@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest.Preparation;
 import io.lumeo.cluster.protocol.DatanodeRequest.PrepareResult;
 import io.lumeo.cluster.protocol.DatanodeRequest.Read;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
@@ -57,6 +58,17 @@ class DatanodeSyncTest {
         .isEqualTo(1);
     assertThat(b.blocks(2)).containsExactly(1, 9, 3);
     assertThat(b.store().usedBytes()).isEqualTo(4 * BLOCK);
+  }
+
+  @Test
+  void aThinCopyLeavesTheRoomOfAThickReplica() {
+    var small = rig.node("small", DatanodeRig.disk("disk", false, 1));
+    small.write(new Preparation(2, 1, 0, 0, 0, false, false, Session.FRESH), 7);
+    a.write(first(1, 1), 1, 2, 3);
+
+    assertThat(small.refusal(sync(1, 2, 1, SyncMode.FINAL, "a"))).isEqualTo(Code.NO_SPACE);
+
+    assertThat(small.store().usedBytes()).isEqualTo(BLOCK);
   }
 
   @Test

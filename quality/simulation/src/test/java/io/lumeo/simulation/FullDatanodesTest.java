@@ -3,22 +3,30 @@ package io.lumeo.simulation;
 import static io.lumeo.simulation.Scenario.VOLUME;
 import static io.lumeo.simulation.Scenario.assertRefused;
 import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.SimulatedCluster.thick;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
-/// A write whose datanodes are all full, in a cluster that has room elsewhere.
+/// A write whose datanodes are all full, or have only room that is reserved for thick extents.
 class FullDatanodesTest {
+  private static final String THICK = "reserved";
+  private static final int THICK_EXTENTS = 4;
+  private static final int DATANODE_EXTENTS = 24;
+
   @SeededTest(seeds = 3, nightly = 100)
   void aChildIsCopiedToDatanodesWithRoom(Random random) throws IOException {
     var it = new Scenario(random, Shape.SMALL, 1, thin(2));
@@ -80,6 +88,100 @@ class FullDatanodesTest {
 
     assertThat(it.extent(0).current()).hasSize(2).doesNotContainAnyElementsOf(full);
     assertThat(it.cluster.read(it.volume, it.blockBytes - 1, 2)).containsExactly(2, 1);
+  }
+
+  @SeededTest(seeds = 1, nightly = 20)
+  void thinWritersLeaveTheRoomOfAThickVolumeThatWasNeverOpened(Random random) throws IOException {
+    var it = overProvisioned(random, 1);
+
+    int written = fillThin(it);
+
+    fillThick(it);
+    assertThat(written * it.blockBytes)
+        .isEqualTo((DATANODE_EXTENTS - THICK_EXTENTS) * it.extentBytes);
+  }
+
+  @SeededTest(seeds = 1, nightly = 20)
+  void theRoomOfThickExtentsIsKeptOnSeveralDisks(Random random) throws IOException {
+    var it = overProvisioned(random, 3);
+    var thick = it.cluster.attach("gateway-2", THICK);
+    it.cluster.write(thick, 0, it.extentBytes + it.blockBytes, 3);
+    it.cluster.await(thick.detach());
+
+    fillThin(it);
+
+    fillThick(it);
+  }
+
+  @SeededTest(seeds = 1, nightly = 20)
+  void whatAThickVolumeTrimsStaysReserved(Random random) throws IOException {
+    var it = overProvisioned(random, 1);
+    var thick = fillThick(it);
+    fillThin(it);
+
+    it.cluster.await(thick.zero(0, it.extentBytes, true));
+    fillThin(it);
+
+    it.cluster.write(thick, 0, it.extentBytes, 4);
+  }
+
+  @SeededTest(seeds = 1, nightly = 20)
+  void aThinVolumeThatHasNoRoomStillOverwritesAndTrims(Random random) throws IOException {
+    var it = overProvisioned(random, 1);
+    int written = fillThin(it);
+    var thin = it.cluster.attach("gateway-1", "thin");
+
+    it.cluster.write(thin, 0, it.extentBytes, 5);
+    it.cluster.await(thin.zero(0, it.extentBytes, true));
+    it.cluster.write(thin, 0, it.extentBytes, 6);
+    it.cluster.await(thin.detach());
+
+    assertThat(fillThin(it)).isEqualTo(written);
+  }
+
+  /// Three datanodes, a thin volume as large as each of them with all its extents placed, and a
+  /// thick volume of which they have heard.
+  private static Scenario overProvisioned(Random random, int disks) throws IOException {
+    long diskBytes = DATANODE_EXTENTS / disks * Shape.SMALL.geometry().extentBytes();
+    var shape = Shape.SMALL.withNodes(3, 3, 2).withDisks(disks, diskBytes);
+    var it = new Scenario(random, shape, 1, thin(3));
+    it.cluster.await(it.volume.zero(0, it.extentBytes, true));
+    it.cluster.create("thin", DATANODE_EXTENTS, thin(3));
+    var thin = it.cluster.attach("gateway-1", "thin");
+    for (long slot = 0; slot < DATANODE_EXTENTS; slot++) {
+      it.cluster.write(thin, slot * it.extentBytes, it.blockBytes, 1);
+    }
+    it.cluster.await(thin.detach());
+    it.cluster.run(seconds(1));
+    it.cluster.create(THICK, THICK_EXTENTS, thick(3));
+    it.cluster.run(seconds(1));
+    return it;
+  }
+
+  /// Writes each block of the thin volume for which there is room, and counts them.
+  private static int fillThin(Scenario it) throws IOException {
+    var thin = it.cluster.attach("gateway-1", "thin");
+    int written = 0;
+    for (long at = 0; at < (long) DATANODE_EXTENTS * it.extentBytes; at += it.blockBytes) {
+      try {
+        it.cluster.await(thin.write(at, MemorySegment.ofArray(new byte[] {2}), true));
+        written++;
+      } catch (ClusterException refusal) {
+        assertThat(refusal.code()).isEqualTo(Code.NO_SPACE);
+      }
+    }
+    it.cluster.await(thin.detach());
+    return written;
+  }
+
+  private static AttachedVolume fillThick(Scenario it) throws IOException {
+    var thick = it.cluster.attach("gateway-2", THICK);
+    for (int slot = 0; slot < THICK_EXTENTS; slot++) {
+      it.cluster.write(thick, (long) slot * it.extentBytes, it.extentBytes, 3);
+      it.cluster.await(thick.flush());
+      assertThat(it.cluster.extent(THICK, slot).current()).hasSize(3);
+    }
+    return thick;
   }
 
   private static List<String> snapshotAndFill(Scenario it) throws IOException {

@@ -244,6 +244,21 @@ final class MemoryExtentStore implements ExtentStore {
   }
 
   @Override
+  public synchronized long blocksNeeded(long pid, long offset, long lengthBytes, boolean punch)
+      throws IOException {
+    var extent = find(pid);
+    int blockBytes = geometry.blockBytes();
+    long needed = 0;
+    for (long at = offset; at < offset + lengthBytes; at += blockBytes - at % blockBytes) {
+      var block = extent.blocks.get((int) (at / blockBytes));
+      boolean shared = block != null && block.references > 1;
+      boolean whole = at % blockBytes == 0 && at + blockBytes <= offset + lengthBytes;
+      needed += (punch ? shared && !whole : shared || block == null) ? 1 : 0;
+    }
+    return needed;
+  }
+
+  @Override
   public synchronized void flush() throws IOException {
     beginChange();
     flushCount++;

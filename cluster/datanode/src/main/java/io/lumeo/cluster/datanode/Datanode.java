@@ -167,18 +167,25 @@ public final class Datanode implements Service {
     table = new ReplicaTable(loop, settings, disks);
     scrubber = new Scrubber(loop, geometry, table);
     reads = new Reads(loop, geometry, table, scrubber);
-    var placement = new Placement(geometry, table);
-    var mover = new Mover(loop, geometry, table, placement);
+    var counts = new BlockCounts(loop, table);
+    var reservations = new Reservations(geometry, table, counts);
+    var placement = new Placement(geometry, table, reservations);
+    var mover = new Mover(loop, geometry, table, placement, reservations);
     var patience = settings.timings().replica().dividedBy(8);
     decisions =
         new Decisions(
-            table, mover, new WriteSession.Context(loop, table, mover, scrubber, patience));
+            table,
+            mover,
+            new WriteSession.Context(loop, table, mover, reservations, scrubber, patience));
     var limit = new RateLimit(loop);
-    var syncing = new SyncRound.Context(loop, network, settings, table, mover, limit, syncedBytes);
+    var syncing =
+        new SyncRound.Context(
+            loop, network, settings, table, mover, reservations, limit, syncedBytes);
     syncs = new Syncs(syncing);
     fragments = new Fragments(syncing);
     tiering = new Tiering(loop, geometry, table, placement, mover, scrubber);
-    reporter = new Reporter(loop, network, settings, table, placement, unopened);
+    reporter =
+        new Reporter(loop, network, settings, table, placement, counts, reservations, unopened);
   }
 
   /// Reads what the disks hold, and then begins to answer and to send heartbeats. Requests that

@@ -57,6 +57,7 @@ final class Fragments {
             context.settings(),
             context.table(),
             context.mover(),
+            context.reservations(),
             context.limit(),
             context.copiedBytes());
     return new Syncs(computing).sync(order.sync());

@@ -45,6 +45,13 @@ final class LocalReplica {
   int sharedBlocks;
   int mappedBlocks;
   long reportVersion;
+
+  /// What it holds at least: 0 from when it may have lost blocks until it is counted again.
+  int leastBlocks;
+
+  /// Whether it may have lost blocks since its last count began.
+  boolean shrunk;
+
   private @Nullable ActiveDisk disk;
   private @Nullable ReplicaHeader header;
   private boolean present;

@@ -27,8 +27,15 @@ final class Mover {
   private final Geometry geometry;
   private final ReplicaTable table;
   private final Placement placement;
+  private final Reservations reservations;
 
-  Mover(EventLoop loop, Geometry geometry, ReplicaTable table, Placement placement) {
+  Mover(
+      EventLoop loop,
+      Geometry geometry,
+      ReplicaTable table,
+      Placement placement,
+      Reservations reservations) {
+    this.reservations = reservations;
     this.loop = loop;
     this.geometry = geometry;
     this.table = table;
@@ -37,11 +44,14 @@ final class Mover {
 
   CompletableFuture<Done> makeEmpty(LocalReplica replica, ReplicaHeader header)
       throws ClusterException {
-    var disk = placement.forNew(header.pinned());
+    var disk = placement.forNew(header);
     table.usage(disk).replicas++; // so that those of one batch do not all choose this disk
+    int thick = header.thin() ? 0 : 1;
+    table.usage(disk).thickReplicas += thick;
     return create(replica.pid, disk, null, header)
         .whenComplete((_, _) -> table.usage(disk).replicas--)
-        .thenCompose(made -> adopt(replica, disk, made));
+        .thenCompose(made -> adopt(replica, disk, made))
+        .whenComplete((_, _) -> table.usage(disk).thickReplicas -= thick);
   }
 
   /// Makes a replica with the content of `origin`: beside it, sharing all blocks, or as a copy if
@@ -58,7 +68,7 @@ final class Mover {
     var made =
         parent.turns.take(() -> {
           var _ = table.holding(origin, originGeneration);
-          return placement.forCopy(parent.disk(), header.pinned(), 0).isEmpty()
+          return placement.forCopy(parent.disk(), header, 0).isEmpty()
               ? share(replica, header, parent)
               : copyOrShare(replica, header, parent);
         });
@@ -75,7 +85,7 @@ final class Mover {
             .thenCompose(mapped -> {
               long needed = bytes(mapped) + bytes + geometry.blockBytes();
               return placement
-                  .other(from, replica.header().pinned(), needed)
+                  .other(from, replica.header(), needed)
                   .map(to -> move(replica, to))
                   .orElseGet(Steps::done);
             });
@@ -129,7 +139,7 @@ final class Mover {
         .mappedBlocks()
         .thenCompose(mapped ->
             placement
-                .forCopy(parent.disk(), header.pinned(), bytes(mapped))
+                .forCopy(parent.disk(), header, bytes(mapped))
                 .map(to ->
                     Steps.recover(
                         copy(parent, replica.pid, to, null, header),
@@ -180,7 +190,7 @@ final class Mover {
               new ReplicaHeader.Lineage(
                   lineage.family(), lineage.parent(), header.lineage().moves() + 1));
       var copied =
-          copyBlocks(source, pid, to)
+          copyBlocks(source, pid, to, header.thin())
               .thenCompose(_ -> to.flush())
               .thenCompose(_ -> to.applyDurably(store -> store.setHeader(pid, finished.encode())));
       return Steps.recover(
@@ -191,7 +201,8 @@ final class Mover {
     });
   }
 
-  private CompletableFuture<Done> copyBlocks(LocalReplica source, long pid, ActiveDisk to) {
+  private CompletableFuture<Done> copyBlocks(
+      LocalReplica source, long pid, ActiveDisk to, boolean thin) {
     return source
         .mappedBlocks()
         .thenCompose(wanted ->
@@ -203,24 +214,29 @@ final class Mover {
                       either.stream().iterator(),
                       block ->
                           wanted.get(block)
-                              ? copyBlock(source, pid, to, block, inherited.get(block))
+                              ? copyBlock(source, pid, to, thin, block, inherited.get(block))
                               : to.apply(store ->
                                   store.zero(pid, offset(block), geometry.blockBytes(), true)));
                 }));
   }
 
   private CompletableFuture<Done> copyBlock(
-      LocalReplica source, long pid, ActiveDisk to, int block, boolean inherited) {
+      LocalReplica source, long pid, ActiveDisk to, boolean thin, int block, boolean inherited) {
     return source
         .read(store ->
             requireReadable(BlockContent.read(store, geometry, source.pid, block), source.pid))
         .thenCompose(bytes ->
-            to.apply(store -> {
-              if (!inherited
-                  || !Arrays.equals(bytes, BlockContent.read(store, geometry, pid, block))) {
-                store.write(pid, offset(block), MemorySegment.ofArray(bytes));
-              }
-            }));
+            reservations.changeBlock(
+                to,
+                thin,
+                pid,
+                offset(block),
+                store -> {
+                  if (!inherited
+                      || !Arrays.equals(bytes, BlockContent.read(store, geometry, pid, block))) {
+                    store.write(pid, offset(block), MemorySegment.ofArray(bytes));
+                  }
+                }));
   }
 
   private static byte[] requireReadable(byte @Nullable [] bytes, long pid) throws IOException {

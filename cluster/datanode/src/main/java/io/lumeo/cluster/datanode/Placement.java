@@ -10,27 +10,30 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Chooses among the disks of a datanode. It changes nothing.
+/// Chooses among the disks of a datanode. Room that is reserved for others is not room. It changes
+/// nothing.
 final class Placement {
   private final Geometry geometry;
   private final ReplicaTable table;
+  private final Reservations reservations;
 
-  Placement(Geometry geometry, ReplicaTable table) {
+  Placement(Geometry geometry, ReplicaTable table, Reservations reservations) {
+    this.reservations = reservations;
     this.geometry = geometry;
     this.table = table;
   }
 
   /// For a replica that shares nothing: a disk with room for all of it, in the performance tier if
   /// possible, and there the one with the fewest replicas for its size. Else the emptiest.
-  ActiveDisk forNew(boolean pinned) throws ClusterException {
-    boolean performance = pinned || !isThinShareFull();
+  ActiveDisk forNew(ReplicaHeader header) throws ClusterException {
+    boolean performance = header.pinned() || !isThinShareFull();
     return working()
-        .filter(disk -> disk.freeBytes() >= geometry.extentBytes())
+        .filter(disk -> room(disk, header) >= geometry.extentBytes())
         .min(
             Comparator.comparing((ActiveDisk disk) -> disk.isPerformance() != performance)
                 .thenComparingDouble(
                     disk -> (table.usage(disk).replicas + 1.0) / disk.capacityBytes()))
-        .or(() -> emptiest(_ -> true, 0))
+        .or(() -> emptiest(_ -> true, header, 0))
         .orElseThrow(() ->
             new ClusterException(
                 Code.FAILED,
@@ -40,29 +43,32 @@ final class Placement {
   /// Where a child is better off than beside its parent, although it must be copied there.
   ///
   /// @param bytes what the parent maps
-  Optional<ActiveDisk> forCopy(ActiveDisk parents, boolean pinned, long bytes) {
-    if (pinned && !parents.isPerformance()) {
-      var fast = emptiest(ActiveDisk::isPerformance, geometry.extentBytes());
+  Optional<ActiveDisk> forCopy(ActiveDisk parents, ReplicaHeader header, long bytes) {
+    if (header.pinned() && !parents.isPerformance()) {
+      var fast = emptiest(ActiveDisk::isPerformance, header, geometry.extentBytes());
       if (fast.isPresent()) {
         return fast;
       }
     }
-    return parents.freeBytes() >= geometry.blockBytes()
+    return room(parents, header) >= geometry.blockBytes()
         ? Optional.empty()
-        : other(parents, pinned, bytes + geometry.blockBytes());
+        : other(parents, header, bytes + geometry.blockBytes());
   }
 
   /// Another disk with so much room; for a pinned replica of the performance tier if possible.
-  Optional<ActiveDisk> other(ActiveDisk than, boolean pinned, long bytes) {
-    return emptiest(disk -> !disk.equals(than) && disk.isPerformance() == pinned, bytes)
-        .or(() -> emptiest(disk -> !disk.equals(than), bytes));
+  Optional<ActiveDisk> other(ActiveDisk than, ReplicaHeader header, long bytes) {
+    return emptiest(
+            disk -> !disk.equals(than) && disk.isPerformance() == header.pinned(), header, bytes)
+        .or(() -> emptiest(disk -> !disk.equals(than), header, bytes));
   }
 
-  Optional<ActiveDisk> emptiest(Predicate<ActiveDisk> suits, long bytes) {
+  Optional<ActiveDisk> emptiest(Predicate<ActiveDisk> suits, ReplicaHeader header, long bytes) {
     return working()
         .filter(suits)
-        .filter(disk -> disk.freeBytes() >= bytes)
-        .max(Comparator.comparingLong(ActiveDisk::freeBytes));
+        .filter(disk -> room(disk, header) >= bytes)
+        .max(
+            Comparator.comparingLong((ActiveDisk disk) -> room(disk, header))
+                .thenComparingLong(ActiveDisk::freeBytes));
   }
 
   /// The performance tier, or null if the datanode has none. Pinned replicas reserve their room in
@@ -97,6 +103,10 @@ final class Placement {
     return tier != null
         && tier.thinUsedBytes() + tier.thickReservedBytes() + geometry.extentBytes()
             > tier.validBytes();
+  }
+
+  private long room(ActiveDisk disk, ReplicaHeader header) {
+    return reservations.roomBytes(disk, header.thin());
   }
 
   private Stream<ActiveDisk> working() {

@@ -45,6 +45,13 @@ final class ReplicaTable {
     long blocks;
     long thinBlocks;
     long pinnedBlocks;
+    long thickReplicas;
+
+    /// What the thick replicas hold at least.
+    long thickBlocks;
+
+    /// What thin changes that are under way may take.
+    long claimedBlocks;
   }
 
   ReplicaTable(EventLoop loop, Datanode.Settings settings, List<Datanode.Disk> given) {
@@ -152,6 +159,10 @@ final class ReplicaTable {
       }
       account(replica, -1);
     }
+    if (arrives) {
+      replica.leastBlocks = 0;
+      replica.shrunk = true;
+    }
     replica.place(disk, header);
     account(replica, 1);
     replica.reportVersion = ++version;
@@ -198,6 +209,12 @@ final class ReplicaTable {
     }
   }
 
+  /// Takes note that a replica may have given blocks back, which stay reserved if it is thick.
+  void punched(LocalReplica replica) {
+    replica.shrunk = true;
+    setLeastBlocks(replica, 0);
+  }
+
   /// Has those counted again that may have shared blocks with this replica.
   void recountHeirs(LocalReplica replica) {
     heirs(replica).forEach(uncounted::add);
@@ -216,6 +233,7 @@ final class ReplicaTable {
   List<LocalReplica> takeUncounted(int limit) {
     var taken = uncounted.stream().limit(limit).toList();
     taken.forEach(uncounted::remove);
+    taken.forEach(replica -> replica.shrunk = false);
     return taken.stream().filter(LocalReplica::isPresent).toList();
   }
 
@@ -224,6 +242,7 @@ final class ReplicaTable {
   }
 
   void setBlocks(LocalReplica replica, BlockCounts.Counted blocks) {
+    setLeastBlocks(replica, replica.shrunk ? 0 : blocks.held());
     var before =
         new BlockCounts.Counted(replica.heldBlocks, replica.sharedBlocks, replica.mappedBlocks);
     if (replica.isPresent() && !blocks.equals(before)) {
@@ -248,6 +267,14 @@ final class ReplicaTable {
         forgottenDecision = Math.max(forgottenDecision, replica.decision());
         replicas.remove(replica.pid);
       }
+    }
+  }
+
+  private void setLeastBlocks(LocalReplica replica, int blocks) {
+    if (replica.isPresent()) {
+      account(replica, -1);
+      replica.leastBlocks = blocks;
+      account(replica, 1);
     }
   }
 
@@ -306,6 +333,10 @@ final class ReplicaTable {
     sums.replicas += sign;
     sums.blocks += blocks;
     sums.thinBlocks += replica.header().thin() ? blocks : 0;
+    if (!replica.header().thin()) {
+      sums.thickReplicas += sign;
+      sums.thickBlocks += (long) sign * replica.leastBlocks;
+    }
     if (replica.header().pinned()) {
       sums.pinnedReplicas += sign;
       sums.pinnedBlocks += blocks;

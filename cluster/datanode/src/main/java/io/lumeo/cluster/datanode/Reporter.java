@@ -29,7 +29,10 @@ final class Reporter {
   private final Placement placement;
   private final List<DatanodeStatus.Disk> unopened;
   private final BlockCounts counts;
+  private final Reservations reservations;
   private long incarnation;
+  private long sentHeartbeats;
+  private long newestAnswered;
   private long heartbeats;
   private long failedHeartbeats;
   private boolean heard;
@@ -42,6 +45,8 @@ final class Reporter {
       Datanode.Settings settings,
       ReplicaTable table,
       Placement placement,
+      BlockCounts counts,
+      Reservations reservations,
       List<DatanodeStatus.Disk> unopened) {
     this.loop = loop;
     this.settings = settings;
@@ -49,7 +54,8 @@ final class Reporter {
     this.table = table;
     this.placement = placement;
     this.unopened = List.copyOf(unopened);
-    this.counts = new BlockCounts(loop, table);
+    this.counts = counts;
+    this.reservations = reservations;
     this.heardNanos = loop.nanos();
   }
 
@@ -76,9 +82,10 @@ final class Reporter {
   void beat() {
     counts.catchUp();
     var period = settings.timings().heartbeat();
+    long number = ++sentHeartbeats;
     loop.when(
         masters.call(new MasterRequest.Heartbeat(status()), period.multipliedBy(2), period),
-        this::answered,
+        members -> answered(number, members),
         this::unanswered);
   }
 
@@ -122,7 +129,12 @@ final class Reporter {
     return (replica == null ? new LocalReplica(loop, pid) : replica).report();
   }
 
-  private void answered(MasterRequest.Members members) {
+  private void answered(long number, MasterRequest.Members members) {
+    var reservedBytes = members.reservedBytes();
+    if (reservedBytes != null && number > newestAnswered) {
+      newestAnswered = number;
+      reservations.told(reservedBytes);
+    }
     heartbeats++;
     masters.update(members.masters());
     if (!heard) {

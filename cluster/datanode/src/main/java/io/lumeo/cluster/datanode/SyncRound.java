@@ -66,6 +66,7 @@ final class SyncRound {
       Datanode.Settings settings,
       ReplicaTable table,
       Mover mover,
+      Reservations reservations,
       RateLimit limit,
       LongAdder copiedBytes) {}
 
@@ -213,7 +214,7 @@ final class SyncRound {
   private CompletableFuture<Done> copyBlock(int block, String first) throws ClusterException {
     checkWanted();
     if (!mappedThere.get(block)) {
-      return change(block, store -> store.zero(replica.pid, offset(block), blockBytes, true));
+      return change(block, () -> punch(block));
     }
     var choice = new ArrayList<>(order.mode() == SyncMode.PRECOPY ? List.of(first) : sources);
     if (order.mode() == SyncMode.FINAL) {
@@ -307,11 +308,28 @@ final class SyncRound {
     copiedBytes += blockBytes;
     context.copiedBytes().add(blockBytes);
     var paid = limited ? context.limit().take(blockBytes) : Steps.done();
-    return change(block, store -> store.write(replica.pid, offset(block), bytes))
-        .thenCompose(_ -> paid);
+    return change(block, () -> store(block, bytes)).thenCompose(_ -> paid);
   }
 
-  private CompletableFuture<Done> change(int block, ActiveDisk.Action action) {
+  private CompletableFuture<Done> punch(int block) {
+    return replica
+        .disk()
+        .apply(store -> store.zero(replica.pid, offset(block), blockBytes, true))
+        .whenComplete((_, _) -> context.table().punched(replica));
+  }
+
+  private CompletableFuture<Done> store(int block, MemorySegment bytes) {
+    return context
+        .reservations()
+        .changeBlock(
+            replica.disk(),
+            replica.header().thin(),
+            replica.pid,
+            offset(block),
+            store -> store.write(replica.pid, offset(block), bytes));
+  }
+
+  private CompletableFuture<Done> change(int block, Steps.Step<Done> action) {
     return replica.turns.take(() ->
         Steps.recover(
             apply(block, action),
@@ -322,13 +340,12 @@ final class SyncRound {
                     moved -> moved ? apply(block, action) : failedFuture(full))));
   }
 
-  private CompletableFuture<Done> apply(int block, ActiveDisk.Action action)
+  private CompletableFuture<Done> apply(int block, Steps.Step<Done> action)
       throws ClusterException {
     checkWanted();
     replica.position = null;
-    return replica
-        .disk()
-        .apply(action)
+    return action
+        .begin()
         .whenComplete((_, _) -> {
           replica.changed(false);
           context.table().changed(replica, offset(block), blockBytes);

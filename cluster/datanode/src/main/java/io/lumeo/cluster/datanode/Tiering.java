@@ -62,7 +62,8 @@ final class Tiering {
     }
     boolean cold = loop.nanos() - replica.touchedNanos > COLD.toNanos();
     return pinned || ((cold || hurried) && replica.heldBlocks > 0)
-        ? placement.emptiest(disk -> disk.isPerformance() == pinned, geometry.extentBytes())
+        ? placement.emptiest(
+            disk -> disk.isPerformance() == pinned, replica.header(), geometry.extentBytes())
         : Optional.empty();
   }
 

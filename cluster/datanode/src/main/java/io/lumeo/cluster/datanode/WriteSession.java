@@ -40,6 +40,7 @@ final class WriteSession {
   private long received;
 
   private long applied;
+  private long recountedFor;
   private long movedFor;
   private boolean queued;
   private boolean watching;
@@ -51,7 +52,12 @@ final class WriteSession {
   ///
   /// @param patience how long a request waits for an earlier change that has not come
   record Context(
-      EventLoop loop, ReplicaTable table, Mover mover, Scrubber scrubber, Duration patience) {}
+      EventLoop loop,
+      ReplicaTable table,
+      Mover mover,
+      Reservations reservations,
+      Scrubber scrubber,
+      Duration patience) {}
 
   /// How far a batch came, and why no further.
   private record Outcome(int count, @Nullable StorageException failure) {}
@@ -150,19 +156,27 @@ final class WriteSession {
     var batch = nextBatch();
     boolean flush = batch.stream().allMatch(WriteSession::wantsFlush);
     var disk = replica.disk();
-    return disk.change(
-            store -> {
-              var outcome = apply(store, batch);
-              if (flush) {
-                disk.flushNow(store);
-              }
-              return outcome;
-            })
+    var claim = context.reservations().claim(disk, replica.header().thin(), touchedBlocks(batch));
+    return claim
+        .change(store -> {
+          var outcome = apply(store, batch, claim);
+          if (flush) {
+            disk.flushNow(store);
+          }
+          return outcome;
+        })
         .thenCompose(outcome -> {
           replica.changed(flush);
           batch.forEach(
               change -> context.table().changed(replica, change.offset(), lengthBytes(change)));
+          if (batch.stream().anyMatch(WriteSession::punches)) {
+            context.table().punched(replica);
+          }
           advance(outcome.count());
+          if (claim.isExceeded() && recountedFor != applied + 1) {
+            recountedFor = applied + 1;
+            return context.reservations().recount(); // and the change is tried again
+          }
           return outcome.failure() == null
               ? Steps.done()
               : refused(batch.get(outcome.count()), ClusterException.of(outcome.failure()));
@@ -182,10 +196,22 @@ final class WriteSession {
     return batch;
   }
 
-  private static Outcome apply(ExtentStore store, List<Mutation> batch) throws IOException {
+  private long touchedBlocks(List<Mutation> batch) {
+    long blocks = 0;
+    for (var change : batch) {
+      long touched = context.reservations().blocks(change.offset(), lengthBytes(change));
+      blocks += punches(change) ? Math.min(2, touched) : touched; // only its edges are written
+    }
+    return blocks;
+  }
+
+  private static Outcome apply(ExtentStore store, List<Mutation> batch, Reservations.Claim claim)
+      throws IOException {
     for (int i = 0; i < batch.size(); i++) {
       try {
-        switch (batch.get(i)) {
+        var change = batch.get(i);
+        claim.spend(store, change.pid(), change.offset(), lengthBytes(change), punches(change));
+        switch (change) {
           case Write write -> store.write(write.pid(), write.offset(), write.data());
           case Zero zero -> store.zero(zero.pid(), zero.offset(), zero.lengthBytes(), zero.punch());
         }
@@ -247,6 +273,10 @@ final class WriteSession {
     var refused = List.copyOf(waiting.tailMap(sequence, false).values());
     waiting.tailMap(sequence, false).clear();
     refused.forEach(waiter -> waiter.completeExceptionally(why));
+  }
+
+  private static boolean punches(Mutation change) {
+    return change instanceof Zero zero && zero.punch();
   }
 
   private static boolean wantsFlush(Mutation change) {

@@ -135,7 +135,8 @@ final class Leader implements Office {
     }
     detector.heartbeat(status, vitals);
     inventories.heartbeat(status);
-    return completedFuture(new MasterRequest.Members(masters()));
+    return completedFuture(
+        new MasterRequest.Members(masters(), term.state().reservedBytes(status.node())));
   }
 
   private CompletableFuture<MasterRequest.Renewed> renew(MasterRequest.Renew request) {

@@ -348,6 +348,12 @@ public final class ClusterState {
     return Optional.ofNullable(tables.nodes.get(node)).map(row -> views().space(List.of(row)));
   }
 
+  /// What thick extents have or are promised on a datanode, written or not; 0 for an unknown one.
+  public long reservedBytes(String node) {
+    var row = tables.nodes.get(node);
+    return row == null ? 0 : row.space.reservedBytes();
+  }
+
   /// Whether a [Command.Scan] might change anything.
   public boolean scanIsDue() {
     return new SpaceScan(tables).isDue();

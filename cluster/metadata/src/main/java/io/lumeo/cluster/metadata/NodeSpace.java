@@ -33,6 +33,10 @@ final class NodeSpace {
   private long thinBlocks;
 
   private long promisedBlocks;
+
+  /// What the datanode is to keep from thin writers.
+  private long reservedBlocks;
+
   private int pinned;
   private int pinnedOrPlanned;
 
@@ -80,6 +84,11 @@ final class NodeSpace {
       promisedBlocks += admitted == Provisioning.THIN ? 0 : sign * (geometry.extentBlocks() - held);
     }
     twiceCountedBlocks += inFull && Place.is(place, Place.REPORTED_THIN) ? sign * held : 0;
+    if (!extent.isThin() || Place.is(place, Place.RELEASING)) {
+      reservedBlocks += (long) sign * geometry.extentBlocks();
+    } else if (admitted != Provisioning.THIN) {
+      reservedBlocks += sign * (geometry.extentBlocks() - held);
+    }
     boolean isPinned = extent.provisioning == Provisioning.PINNED;
     pinned += isPinned ? sign : 0;
     pinnedOrPlanned += isPinned || admitted == Provisioning.PINNED ? sign : 0;
@@ -87,6 +96,10 @@ final class NodeSpace {
 
   long validBytes() {
     return validBytes;
+  }
+
+  long reservedBytes() {
+    return reservedBlocks * geometry.blockBytes();
   }
 
   long reserveBytes() {
@@ -157,7 +170,7 @@ final class NodeSpace {
   public String toString() {
     return List.of(thick, unreported, releasing, pinned, pinnedOrPlanned)
         + " replicas, "
-        + List.of(guessedBlocks, twiceCountedBlocks, thinBlocks, promisedBlocks)
+        + List.of(guessedBlocks, twiceCountedBlocks, thinBlocks, promisedBlocks, reservedBlocks)
         + " blocks";
   }
 

@@ -17,7 +17,13 @@ public sealed interface MasterRequest<R extends Record> extends Request<R> {
   /// The reply to a heartbeat.
   ///
   /// @param masters their addresses
-  record Members(List<String> masters) {}
+  /// @param reservedBytes what is reserved on the datanode for thick extents, written or not; null
+  ///   if the master cannot tell
+  record Members(List<String> masters, @Nullable Long reservedBytes) {
+    public Members(List<String> masters) {
+      this(masters, null);
+    }
+  }
 
   /// A gateway's heartbeat, which renews its leases. They are renewed only by a master that has
   /// confirmed, after the request arrived, that it leads.

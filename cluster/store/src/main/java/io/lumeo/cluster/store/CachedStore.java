@@ -105,6 +105,12 @@ public final class CachedStore implements ExtentStore {
   }
 
   @Override
+  public long blocksNeeded(long pid, long offset, long lengthBytes, boolean punch)
+      throws IOException {
+    return store.blocksNeeded(pid, offset, lengthBytes, punch);
+  }
+
+  @Override
   public BitSet unsharedBlocks(long pid, long other) throws IOException {
     return store.unsharedBlocks(pid, other);
   }

@@ -42,6 +42,10 @@ public interface ExtentStore extends Closeable {
   /// @param punch whether blocks that are wholly inside are given back
   void zero(long pid, long offset, long lengthBytes, boolean punch) throws IOException;
 
+  /// How many free blocks it would take to write a range, or to punch it. A block whose other owner
+  /// is gone may count until the next flush.
+  long blocksNeeded(long pid, long offset, long lengthBytes, boolean punch) throws IOException;
+
   /// Callers that wait at the same time share one write to the disk.
   void flush() throws IOException;
 

@@ -239,7 +239,7 @@ public final class LoggedStore implements ExtentStore {
     changeBlocks(
         offset,
         source.byteSize(),
-        () -> look(pid, _ -> blocksToWrite(device, offset, source.byteSize())),
+        () -> blocksNeeded(pid, offset, source.byteSize(), false),
         (at, length) -> device.write(at, source.asSlice(at - offset, length)));
   }
 
@@ -250,14 +250,19 @@ public final class LoggedStore implements ExtentStore {
     changeBlocks(
         offset,
         lengthBytes,
-        () ->
-            look(
-                pid,
-                _ ->
-                    punch
-                        ? blocksToPunch(device, offset, lengthBytes)
-                        : blocksToWrite(device, offset, lengthBytes)),
+        () -> blocksNeeded(pid, offset, lengthBytes, punch),
         (at, length) -> device.writeZeroes(at, length, mode));
+  }
+
+  @Override
+  public long blocksNeeded(long pid, long offset, long lengthBytes, boolean punch)
+      throws IOException {
+    return look(
+        pid,
+        device ->
+            punch
+                ? blocksToPunch(device, offset, lengthBytes)
+                : blocksToWrite(device, offset, lengthBytes));
   }
 
   private ThinDevice deviceToChange(long pid, long offset, long lengthBytes) throws IOException {
