@@ -123,8 +123,7 @@ final class PlantedFaults {
               "a copy keeps blocks that were trimmed while it was away",
               new Edit(
                   "datanode/SyncRound",
-                  "return change(block, store -> store.zero(replica.pid, offset(block),"
-                      + " blockBytes, true));",
+                  "return change(block, () -> punch(block));",
                   "return Steps.done();")),
           fault(
               "coming back",
