@@ -3,11 +3,11 @@
 # data_backup_DATE_TIME, and prints its path. What has not changed is a hard link to the backup
 # before. Older backups are deleted only after a new one is there.
 #
-#   LUMEO_DIR       the folder with an administrator's credentials (default: /var/lib/lumeofs/cluster)
+#   LUMEO_DIR       the folder with an administrator's credentials (default: /var/lib/lumeofs-admin)
 #   BACKUP_DIR      the backups go into its folder data (default: /backup/lumeofs)
 #   RETENTION_DAYS  how long they are kept (default: 30)
 set -euo pipefail
-export LUMEO_DIR=${LUMEO_DIR:-/var/lib/lumeofs/cluster}
+export LUMEO_DIR=${LUMEO_DIR:-/var/lib/lumeofs-admin}
 folder=${BACKUP_DIR:-/backup/lumeofs}/data
 days=${RETENTION_DAYS:-30}
 

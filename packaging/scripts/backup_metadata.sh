@@ -2,12 +2,12 @@
 # Saves the state of a LumeoFS cluster's masters as metadata_backup_DATE_TIME.tar.gz, and prints its
 # path. Older archives are deleted only after a new one is there.
 #
-#   LUMEO_DIR       the folder with an administrator's credentials (default: /var/lib/lumeofs/cluster)
+#   LUMEO_DIR       the folder with an administrator's credentials (default: /var/lib/lumeofs-admin)
 #   BACKUP_DIR      the archives go into its folder metadata (default: /backup/lumeofs)
 #   RETENTION_DAYS  how long they are kept there (default: 30)
 #   S3_URL          if set, s3://BUCKET/FOLDER to which s3cmd copies the new one
 set -euo pipefail
-export LUMEO_DIR=${LUMEO_DIR:-/var/lib/lumeofs/cluster}
+export LUMEO_DIR=${LUMEO_DIR:-/var/lib/lumeofs-admin}
 folder=${BACKUP_DIR:-/backup/lumeofs}/metadata
 days=${RETENTION_DAYS:-30}
 

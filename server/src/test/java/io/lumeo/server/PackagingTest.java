@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,6 +101,27 @@ class PackagingTest {
     assertThat(Files.readString(UNIT))
         .contains("lumeo agent --config /etc/lumeo/lumeo.yaml")
         .contains("ExecReload=/bin/kill -HUP $MAINPID");
+  }
+
+  /// The playbook makes that folder as root, and the nodes' user must not read it.
+  @Test
+  void theBackupsRunAsRootWithTheAdministratorsFolderOfThePlaybook() throws IOException {
+    var packaging = UNITS.resolve("..");
+    var named =
+        Pattern.compile("lumeofs_admin_folder: (\\S+)")
+            .matcher(Files.readString(packaging.resolve("ansible/lumeofs.yaml")));
+    assertThat(named.find()).isTrue();
+
+    assertThat(Files.readAllLines(packaging.resolve("cron/lumeofs-backup")))
+        .contains("LUMEO_DIR=" + named.group(1))
+        .filteredOn(line -> line.matches("\\d.*"))
+        .hasSize(3)
+        .allMatch(job -> job.split(" ", -1)[5].equals("root"));
+    for (var script : List.of("backup_metadata.sh", "backup_data.sh")) {
+      assertThat(packaging.resolve("scripts").resolve(script))
+          .content()
+          .contains("${LUMEO_DIR:-%s}".formatted(named.group(1)));
+    }
   }
 
   @Test
