@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.S3Properties;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Tool;
 import java.io.ByteArrayInputStream;
@@ -52,7 +55,14 @@ class S3ClientsTest {
             "OPERATOR", cluster.key("host1 --for shared/host1/ --for own"),
             "VIEWER", cluster.key("reader --role viewer"),
             "EXPIRED", cluster.key("brief --valid-for 1s"),
-            "REVOKED", revoked);
+            "REVOKED", revoked,
+            "SUSPENDED", cluster.key("restored"));
+    suspend(Objects.requireNonNull(keys.get("SUSPENDED")));
+    suspend(Objects.requireNonNull(keys.get("VIEWER")));
+    cluster.lumeo("access-key confirm reader").expectSuccess();
+    assertThat(cluster.lumeo("access-key list").expectSuccess().stdout())
+        .containsPattern("(?m)^restored .* yes$")
+        .containsPattern("(?m)^reader .* no$");
     var python =
         S3Cluster.client(administrator, "/usr/bin/python3", "-c")
             .with("HTTP", cluster.http())
@@ -77,6 +87,16 @@ class S3ClientsTest {
       assertThat(cluster.lumeo(shown).expectSuccess().stdout())
           .contains("host1")
           .doesNotContain(administrator.secret());
+    }
+  }
+
+  /// As a restore of the masters does.
+  private void suspend(S3Cluster.Key key) throws IOException {
+    try (var admin = AdminClient.open(cluster.nodes().credentials())) {
+      var name = S3Properties.KEY + key.id();
+      var value = admin.call(new FileRequest.GetProperty(name)).value();
+      var change = new FileChange.SetProperty(name, value, S3Properties.SUSPENDED + value);
+      admin.call(new FileRequest.Change(0, change));
     }
   }
 

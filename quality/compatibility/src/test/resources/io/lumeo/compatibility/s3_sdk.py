@@ -187,6 +187,7 @@ class S3(unittest.TestCase):
         self.refused("AccessDenied", viewer.delete_object, **theirs)
         self.assertEqual(b"theirs", viewer.get_object(**theirs)["Body"].read())
         self.refused("InvalidAccessKeyId", client(key="REVOKED").list_buckets)
+        self.refused("InvalidAccessKeyId", client(key="SUSPENDED").list_buckets)
         expired = client(key="EXPIRED")
         with self.assertRaisesRegex(ClientError, "InvalidAccessKeyId"):
             while expired.list_buckets():
