@@ -257,7 +257,9 @@ class NodeApiTest {
     assertThat(admin(follower, "GET", "/api/v1/stats/slow-requests"))
         .containsPattern(
             "\"request_id\":\"[^\"]+\",\"method\":\"GET\",\"path\":\"/api/v1/cluster/health\",\"duration_ms\":\\d+,\"timestamp\":\"2");
-    assertThat(admin(follower, "GET", "/api/v1/files")).startsWith("200").contains("\"stale\":true");
+    assertThat(admin(follower, "GET", "/api/v1/files"))
+        .startsWith("200")
+        .contains("\"stale\":true");
     assertThat(admin(follower, "GET", "/api/v1/files/1"))
         .startsWith("503")
         .contains("may be behind");

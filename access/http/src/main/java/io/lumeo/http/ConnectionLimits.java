@@ -121,7 +121,7 @@ public final class ConnectionLimits implements SocketOptions {
   }
 
   /// Closes a connection; whoever is reading or writing it fails.
-  private synchronized void close(Ends ends) {
+  synchronized void close(Ends ends) {
     var connection = connections.remove(ends);
     if (connection != null) {
       try {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// One request and its response on a connection, with what they hold until the response is sent.
 public final class Exchange implements AutoCloseable {
@@ -14,6 +15,16 @@ public final class Exchange implements AutoCloseable {
   private final ConnectionLimits.Ends ends;
 
   private final List<Runnable> releases = new ArrayList<>();
+
+  private @Nullable Watcher watcher;
+
+  /// Is told when the server waits for the client, on the thread of the exchange.
+  public interface Watcher {
+    void transferBegins();
+
+    /// Is told the bytes of a body that it has moved; 0 if it has failed.
+    void transferEnded(int bytes);
+  }
 
   public Exchange(ConnectionLimits connections, ConnectionLimits.Ends ends) {
     this.connections = connections;
@@ -32,6 +43,16 @@ public final class Exchange implements AutoCloseable {
     releases.add(release);
   }
 
+  /// Tells `watcher` of all transfers from now on.
+  public void watch(Watcher watcher) {
+    this.watcher = watcher;
+  }
+
+  /// Closes the connection, so that its transfers fail. May be called from any thread.
+  public void disconnect() {
+    connections.close(ends);
+  }
+
   /// The body of the response, written in slices that each have a deadline.
   public OutputStream body(OutputStream out) {
     return new OutputStream() {
@@ -45,7 +66,10 @@ public final class Exchange implements AutoCloseable {
         for (int done = 0; done < lengthBytes; done += SLICE_BYTES) {
           int begin = from + done;
           int sliceBytes = Math.min(SLICE_BYTES, lengthBytes - done);
-          inTime(() -> out.write(bytes, begin, sliceBytes));
+          counted(() -> {
+            out.write(bytes, begin, sliceBytes);
+            return sliceBytes;
+          });
         }
       }
 
@@ -66,13 +90,34 @@ public final class Exchange implements AutoCloseable {
     void run() throws IOException;
   }
 
+  /// One that gives the number of its bytes, or -1 at the end of a body.
+  public interface CountedTransfer {
+    int run() throws IOException;
+  }
+
   /// Closes the connection if `transfer` takes too long.
   public void inTime(Transfer transfer) throws IOException {
-    var timeout = connections.closeAfterTimeout(ends);
-    try {
+    counted(() -> {
       transfer.run();
+      return 0;
+    });
+  }
+
+  /// As [#inTime], and gives what `transfer` gave.
+  public int counted(CountedTransfer transfer) throws IOException {
+    var timeout = connections.closeAfterTimeout(ends);
+    if (watcher != null) {
+      watcher.transferBegins();
+    }
+    int bytes = 0;
+    try {
+      bytes = transfer.run();
+      return bytes;
     } finally {
       timeout.cancel(false);
+      if (watcher != null) {
+        watcher.transferEnded(Math.max(bytes, 0));
+      }
     }
   }
 

@@ -4,49 +4,143 @@ import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// Bounds the requests under way, each of which holds up to 30 MiB of a process that also serves
-/// volumes. No key gets all places. The others wait in order. Thread-safe.
+/// volumes. No key gets all places, and a free one goes to the key that has the fewest. While a key
+/// waits, those that have more must keep their [Pace], or lose a place to it. Thread-safe.
 final class Admission {
+  /// How often one that waits looks for a client that has become slow.
+  private static final long REVIEW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final class Entrant {
+    final String keyId;
+    final Pace pace;
+    final Runnable disconnect;
+    final CountDownLatch admitted = new CountDownLatch(1);
+
+    /// For whom it was disconnected. It keeps its place until its memory is free.
+    @Nullable Entrant successor;
+
+    Entrant(String keyId, Pace pace, Runnable disconnect) {
+      this.keyId = keyId;
+      this.pace = pace;
+      this.disconnect = disconnect;
+    }
+  }
+
+  private final int most;
   private final int mostOfKey;
   private final Duration patience;
-  private final Semaphore all;
-  private final Map<String, Semaphore> byKey = new ConcurrentHashMap<>();
+  private final LongSupplier nanos;
 
-  Admission(int most, int mostOfKey, Duration patience) {
-    this.all = new Semaphore(most, true);
+  // Guarded by this; the oldest first.
+  private final List<Entrant> running = new ArrayList<>();
+  private final Set<Entrant> waiting = new LinkedHashSet<>();
+
+  Admission(int most, int mostOfKey, Duration patience, LongSupplier nanos) {
+    this.most = most;
     this.mostOfKey = mostOfKey;
     this.patience = patience;
+    this.nanos = nanos;
   }
 
   /// Waits for a place, and gives what leaves it.
-  Runnable enter(String keyId) throws IOException {
-    var own = byKey.computeIfAbsent(keyId, _ -> new Semaphore(mostOfKey, true));
-    acquire(own);
+  ///
+  /// @param disconnect makes the request fail; it is called on another thread
+  Runnable enter(String keyId, Pace pace, Runnable disconnect) throws IOException {
+    var entrant = new Entrant(keyId, pace, disconnect);
+    queue(entrant);
     try {
-      acquire(all);
+      await(entrant);
     } catch (IOException e) {
-      own.release();
+      leave(entrant);
       throw e;
     }
-    return () -> {
-      all.release();
-      own.release();
-    };
+    return () -> leave(entrant);
   }
 
-  private void acquire(Semaphore places) throws IOException {
+  private synchronized void queue(Entrant entrant) {
+    waiting.add(entrant);
+    admitNext();
+  }
+
+  private void await(Entrant entrant) throws IOException {
+    long deadline = nanos.getAsLong() + patience.toNanos();
     try {
-      if (!places.tryAcquire(patience.toNanos(), TimeUnit.NANOSECONDS)) {
-        throw Code.SLOW_DOWN.because("too many requests are under way; try again");
+      while (true) {
+        displaceFor(entrant).ifPresent(slow -> slow.disconnect.run());
+        long left = deadline - nanos.getAsLong();
+        if (entrant.admitted.await(Math.min(left, REVIEW_NANOS), TimeUnit.NANOSECONDS)) {
+          return;
+        }
+        if (left <= REVIEW_NANOS) {
+          throw Code.SLOW_DOWN.because("too many requests are under way; try again");
+        }
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the gateway stops");
     }
+  }
+
+  private synchronized void leave(Entrant entrant) {
+    waiting.remove(entrant);
+    if (running.remove(entrant)) {
+      admitNext();
+    }
+  }
+
+  /// One at most: each change frees one place, or brings one request.
+  private void admitNext() {
+    if (running.size() == most || waiting.isEmpty()) {
+      return;
+    }
+    var places =
+        running.stream().collect(Collectors.toMap(each -> each.keyId, _ -> 1, Integer::sum));
+    waiting.stream()
+        .filter(each -> places.getOrDefault(each.keyId, 0) < mostOfKey)
+        .min(Comparator.comparingInt(each -> places.getOrDefault(each.keyId, 0)))
+        .ifPresent(next -> {
+          waiting.remove(next);
+          running.add(next);
+          next.admitted.countDown();
+        });
+  }
+
+  /// A key that has a place takes another only if that makes the shares more even; else two slow
+  /// keys would take turns at disconnecting each other.
+  private synchronized Optional<Entrant> displaceFor(Entrant entrant) {
+    if (!waiting.contains(entrant)
+        || running.size() < most
+        || running.stream().anyMatch(each -> entrant.equals(each.successor))) {
+      return Optional.empty();
+    }
+    long own = share(entrant.keyId);
+    var slow =
+        running.stream()
+            .filter(each -> each.successor == null && each.pace.isSlow())
+            .filter(each -> own == 0 || share(each.keyId) > own + 1)
+            .max(Comparator.comparingLong(each -> share(each.keyId)));
+    slow.ifPresent(each -> each.successor = entrant);
+    return slow;
+  }
+
+  /// The places of a key once those have left that were disconnected.
+  private long share(String keyId) {
+    return running.stream()
+        .map(each -> each.successor == null ? each : each.successor)
+        .filter(each -> each.keyId.equals(keyId))
+        .count();
   }
 }

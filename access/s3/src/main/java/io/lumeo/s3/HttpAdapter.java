@@ -36,7 +36,8 @@ final class HttpAdapter implements Http1ConnectionListener {
   private final AccessKeys keys;
   private final Router router;
   private final ConnectionLimits connections;
-  private final Admission admission = new Admission(32, 24, Duration.ofSeconds(30));
+  private final Admission admission =
+      new Admission(32, 24, Duration.ofSeconds(30), System::nanoTime);
 
   HttpAdapter(FileStore files, InstantSource clock, ConnectionLimits connections) {
     this.clock = clock;
@@ -103,10 +104,12 @@ final class HttpAdapter implements Http1ConnectionListener {
         keys.valid(signature.keyId())
             .orElseThrow(() ->
                 Code.INVALID_ACCESS_KEY_ID.because(
-                    "the access key is unknown, revoked or expired"));
+                    "the access key is unknown, revoked or expired, or suspended since a restore"));
     var chain = signature.verify(issued.secret());
     exchange.authenticated("key " + signature.keyId());
-    exchange.onClose(admission.enter(signature.keyId()));
+    var pace = new Pace(System::nanoTime);
+    exchange.watch(pace);
+    exchange.onClose(admission.enter(signature.keyId(), pace, exchange::disconnect));
     var request = signed.hoisted();
     var names = request.path().substring(1).split("/", 2);
     var key = names.length == 2 ? names[1] : "";

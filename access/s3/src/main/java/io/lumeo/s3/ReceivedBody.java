@@ -47,10 +47,8 @@ final class ReceivedBody extends BulkInput {
     if (ended) {
       return -1;
     }
-    var count = new int[1];
     try {
-      exchange.inTime(() -> count[0] = receive(bytes, from, Math.min(mostBytes, SLICE_BYTES)));
-      return count[0];
+      return exchange.counted(() -> receive(bytes, from, Math.min(mostBytes, SLICE_BYTES)));
     } catch (IOException | RuntimeException e) {
       // The web server has many unchecked exceptions for a client that is gone or speaks no HTTP.
       failed = true;

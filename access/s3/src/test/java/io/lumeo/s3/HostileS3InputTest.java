@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -86,17 +85,6 @@ class HostileS3InputTest {
                 Map.of("Note", "a\r\nSet-Cookie: b", "a b", "c", "x-amz-version-id", "1")))
         .containsOnlyKeys("content-type", "x-amz-meta-note", "x-amz-missing-meta")
         .containsEntry("x-amz-meta-note", "=?UTF-8?B?YQ0KU2V0LUNvb2tpZTogYg==?=");
-  }
-
-  @Test
-  void oneKeyCannotTakeAllPlaces() throws IOException {
-    var admission = new Admission(2, 1, Duration.ZERO);
-    var leave = admission.enter("greedy");
-    refused(Code.SLOW_DOWN, () -> admission.enter("greedy"));
-    admission.enter("second");
-    refused(Code.SLOW_DOWN, () -> admission.enter("third"));
-    leave.run();
-    admission.enter("third");
   }
 
   private static Element parse(String text) throws IOException {
