@@ -52,6 +52,7 @@
     <module>cluster/backup</module>
     <module>cluster/consensus</module>
     <module>access/s3</module>
+    <module>access/fuse</module>
     <module>cluster/node</module>
     <module>cluster/driver</module>
     <module>access/accounts</module>
@@ -410,6 +411,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>s3</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>fuse</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

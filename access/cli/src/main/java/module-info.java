@@ -16,6 +16,7 @@ module io.lumeo.cli {
   requires io.lumeo.configuration;
   requires io.lumeo.doctor;
   requires io.lumeo.forecasts;
+  requires io.lumeo.fuse;
   requires io.lumeo.alerts;
   requires io.lumeo.reports;
   requires io.lumeo.tuning;

@@ -2,11 +2,12 @@ import org.jspecify.annotations.NullMarked;
 
 /// Everything that holds bytes is a [io.lumeo.block.BlockDevice]: files, memory, slices of others.
 @NullMarked
-@SuppressWarnings("module") // the one that it exports to is compiled later
+@SuppressWarnings("module") // those that it exports to are compiled later
 module io.lumeo.block {
   requires static transitive org.jspecify;
 
   exports io.lumeo.block;
   exports io.lumeo.block.linux to
-      io.lumeo.cluster.erasure;
+      io.lumeo.cluster.erasure,
+      io.lumeo.fuse;
 }

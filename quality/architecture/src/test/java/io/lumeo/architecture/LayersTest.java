@@ -148,6 +148,9 @@ class LayersTest {
                   Set.of(
                       "accounts", "cluster.files", "cluster.protocol", "http", "storage", "block")),
               entry(
+                  "fuse",
+                  Set.of("cluster.files", "cluster.protocol", "commands", "block", "block.linux")),
+              entry(
                   "rest",
                   Set.of("accounts", "http", "oidc", "state", "storage", "pools", "thin", "block")),
               entry(
@@ -195,6 +198,7 @@ class LayersTest {
                       "cluster.backup",
                       "cluster.files",
                       "accounts",
+                      "fuse",
                       "s3",
                       "agent",
                       "cli",

@@ -10,6 +10,7 @@ import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.files.Flaw;
+import io.lumeo.fuse.FolderMount;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,7 +44,7 @@ public final class ClientCommands {
     return List.of(
         new Entry(
             "client",
-            "Upload, download, list, delete and verify the files of a cluster.",
+            "Upload, download, list, delete, verify and mount the files of a cluster.",
             () -> new ClientCommands(systems, console, stop)));
   }
 
@@ -224,6 +225,45 @@ public final class ClientCommands {
     return (verified.flaws().isEmpty() ? ExitCode.OK : ExitCode.UNREACHABLE).code();
   }
 
+  @Command(
+      name = "mount",
+      description = {
+        "Shows the files as a folder here (FUSE), until Ctrl-C or 'fusermount3 -u'.",
+        "Files are read anywhere and written from start to end; there is no writing in place, no link and no owner."
+      })
+  void mount(
+      @Mixin ClusterOptions options,
+      @Parameters(index = "0", paramLabel = "DIR", description = "An empty folder here.")
+          Path folder,
+      @Parameters(
+              index = "1",
+              arity = "0..1",
+              paramLabel = "FOLDER",
+              defaultValue = "",
+              description = "The folder of the cluster to show (default: all files).")
+          String shown,
+      @Option(names = "--read-only", description = "Let nothing be changed through it.")
+          boolean readOnly)
+      throws StorageFailure, IOException {
+    var path = FileNames.path(shown);
+    var prefix = path.isEmpty() || path.endsWith("/") ? path : path + "/";
+    withFiles(
+        options,
+        "mount the files",
+        files -> {
+          stop.arm();
+          try (var mount = FolderMount.open(files, prefix, folder, readOnly, console::warn)) {
+            var sentence = "mounted /%s at %s; Ctrl-C unmounts it".formatted(prefix, folder);
+            options.output().to(console).done(sentence, new Mounted(prefix, folder.toString()));
+            serveUntilStopped(mount);
+          }
+          return folder;
+        });
+  }
+
+  /// What `mount` prints for programs.
+  record Mounted(String prefix, String mountPoint) {}
+
   @Command(name = "rules", description = "Lists how the files of each folder are kept.")
   void rules(@Mixin ClusterOptions options) throws StorageFailure, IOException {
     var rules = withFiles(options, "list the rules", ClusterFiles::rules);
@@ -296,6 +336,22 @@ public final class ClientCommands {
       ClusterOptions options, String what, ClusterAdministration.FileWork<T> work)
       throws StorageFailure, IOException {
     return cluster(options).administration().withFiles(what, work);
+  }
+
+  private void serveUntilStopped(FolderMount mount) throws IOException {
+    var watcher =
+        Thread.ofVirtual()
+            .start(() -> {
+              stop.await();
+              if (stop.isAsked()) {
+                mount.stop();
+              }
+            });
+    try {
+      mount.serve();
+    } finally {
+      watcher.interrupt();
+    }
   }
 
   private Transfer transfer(ClusterOptions options, FileStore files) {

@@ -11,14 +11,21 @@ public final class Errno {
   public static final int EACCES = 13;
   public static final int EBUSY = 16;
   public static final int EEXIST = 17;
+  public static final int EXDEV = 18;
+  public static final int ENODEV = 19;
   public static final int EISDIR = 21;
   public static final int EINVAL = 22;
+  public static final int ENFILE = 23;
   public static final int EFBIG = 27;
   public static final int ENOSPC = 28;
   public static final int EROFS = 30;
   public static final int ENAMETOOLONG = 36;
   public static final int ENOSYS = 38;
+  public static final int ENOTEMPTY = 39;
+  public static final int EILSEQ = 84;
   public static final int EOPNOTSUPP = 95;
+  public static final int ECONNABORTED = 103;
+  public static final int ESTALE = 116;
   public static final int EDQUOT = 122;
 
   private Errno() {}
@@ -37,11 +44,11 @@ public final class Errno {
       case EACCES -> "permission denied (EACCES)";
       case EBUSY -> "in use (EBUSY)";
       case EEXIST -> "exists already (EEXIST)";
-      case 19 -> "no such device (ENODEV)";
+      case ENODEV -> "no such device (ENODEV)";
       case 20 -> "not a directory (ENOTDIR)";
       case EISDIR -> "is a directory (EISDIR)";
       case EINVAL -> "invalid argument (EINVAL)";
-      case 23, 24 -> "too many open files (EMFILE)";
+      case ENFILE, 24 -> "too many open files (EMFILE)";
       case 26 -> "in use by a running program (ETXTBSY)";
       case EFBIG -> "larger than the file system allows (EFBIG)";
       case ENOSPC -> "no space left (ENOSPC)";
@@ -50,7 +57,7 @@ public final class Errno {
       case ENOSYS -> "not known to this kernel (ENOSYS)";
       case 40 -> "too many symbolic links (ELOOP)";
       case EOPNOTSUPP -> "not supported here (EOPNOTSUPP)";
-      case 116 -> "stale file handle (ESTALE)";
+      case ESTALE -> "stale file handle (ESTALE)";
       case 121 -> "remote input/output error (EREMOTEIO)";
       case EDQUOT -> "disk quota exceeded (EDQUOT)";
       default -> "errno " + errno;

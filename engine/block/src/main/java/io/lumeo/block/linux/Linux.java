@@ -204,8 +204,7 @@ public final class Linux {
   }
 
   /// Calls a function that returns an `int`: the upper half of its register means nothing.
-  private static int call(
-      MemorySegment function, long first, long second, long third, long fourth) {
+  static int call(MemorySegment function, long first, long second, long third, long fourth) {
     try (var arena = Arena.ofConfined()) {
       var state = arena.allocate(CALL_STATE);
       int result =
@@ -220,7 +219,7 @@ public final class Linux {
   }
 
   /// Calls a function that returns a `long`.
-  private static long callForLong(
+  static long callForLong(
       MemorySegment function, long first, MemorySegment second, long third, long fourth) {
     try (var arena = Arena.ofConfined()) {
       var state = arena.allocate(CALL_STATE);
@@ -230,7 +229,7 @@ public final class Linux {
     }
   }
 
-  private static MemorySegment find(String name) {
+  static MemorySegment find(String name) {
     return LINKER.defaultLookup().findOrThrow(name);
   }
 

@@ -1,0 +1,53 @@
+package io.lumeo.fuse;
+
+import io.lumeo.cluster.protocol.FileVersion;
+import java.math.BigDecimal;
+import java.time.Instant;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/// The permissions and the time of a file or folder. They are kept in its metadata as rclone keeps
+/// them: `mode` in octal, `mtime` in seconds since 1970.
+record Attributes(int permissions, Instant modifiedAt) {
+  static final int OF_FILES = 0644;
+  static final int OF_FOLDERS = 0755;
+
+  private static final int PERMISSION_BITS = 0777;
+  private static final Pattern MODE = Pattern.compile("[0-7]{1,7}");
+  private static final Pattern TIME = Pattern.compile("-?\\d{1,12}(\\.\\d{1,9})?");
+
+  /// Others choose the metadata, so there is never a set-user-ID bit.
+  Attributes {
+    permissions &= PERMISSION_BITS;
+  }
+
+  /// What is missing or makes no sense is as if nobody had set it.
+  static Attributes of(FileVersion file) {
+    var mode = file.metadata().getOrDefault("mode", "");
+    var time = file.metadata().getOrDefault("mtime", "");
+    int usual = file.path().endsWith("/") ? OF_FOLDERS : OF_FILES;
+    return new Attributes(
+        MODE.matcher(mode).matches() ? Integer.parseInt(mode, 8) : usual,
+        TIME.matcher(time).matches() ? instant(new BigDecimal(time)) : file.modifiedAt());
+  }
+
+  Attributes at(Instant time) {
+    return new Attributes(permissions, time);
+  }
+
+  Map<String, String> addedTo(Map<String, String> metadata) {
+    var seconds =
+        BigDecimal.valueOf(modifiedAt.getEpochSecond())
+            .add(BigDecimal.valueOf(modifiedAt.getNano(), 9));
+    var all = new TreeMap<>(metadata);
+    all.put("mode", Integer.toOctalString(permissions));
+    all.put("mtime", seconds.toPlainString());
+    return all;
+  }
+
+  private static Instant instant(BigDecimal seconds) {
+    return Instant.ofEpochSecond(
+        seconds.longValue(), seconds.remainder(BigDecimal.ONE).movePointRight(9).longValue());
+  }
+}

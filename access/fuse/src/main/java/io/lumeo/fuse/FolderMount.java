@@ -1,0 +1,177 @@
+package io.lumeo.fuse;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.linux.Errno;
+import io.lumeo.block.linux.FuseDevice;
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.LocalCommands;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.ValueLayout;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+
+/// The files of a cluster, mounted as a folder for the user of this process. Files are read
+/// anywhere and written from start to end; one is stored, whole, when it is closed.
+///
+/// One thread opens, serves and closes it; any may [#stop] it.
+public final class FolderMount implements Closeable {
+  private static final System.Logger LOG = System.getLogger(FolderMount.class.getName());
+
+  /// A write, and room for its headers.
+  private static final int REQUEST_BYTES = Replies.MAX_WRITE_BYTES + 4096;
+
+  private static final String OPTIONS = "fsname=lumeo,subtype=lumeo,default_permissions";
+
+  private final Path folder;
+  private final FuseDevice device;
+  private final Session session;
+
+  /// The kernel has at most a request for each thread that calls, and a dozen more.
+  private final ExecutorService requests = threads("fuse-request-");
+
+  private final ExecutorService helpers = threads("fuse-helper-");
+  private boolean stopped;
+  private boolean unmounted;
+
+  private FolderMount(
+      FileStore files, String prefix, Path folder, boolean readOnly, Consumer<String> warnings)
+      throws IOException {
+    var self = Path.of("/proc/self");
+    var replies =
+        new Replies(
+            (int) Files.getAttribute(self, "unix:uid"), (int) Files.getAttribute(self, "unix:gid"));
+    var processes = new ProcFileSystem(helpers);
+    this.folder = folder;
+    session =
+        new Session(files, prefix, replies, processes, helpers, InstantSource.system(), warnings);
+    device = FuseDevice.mount(folder, OPTIONS + (readOnly ? ",ro" : ""));
+  }
+
+  /// Mounts. Programs that use the folder wait until [#serve] is called.
+  ///
+  /// @param prefix of the paths that are shown: empty, or ending with `/`
+  /// @param warnings is told, on any thread, why a program's call has failed
+  /// @throws StorageException if `folder` is no empty folder, or FUSE is missing or not allowed
+  public static FolderMount open(
+      FileStore files, String prefix, Path folder, boolean readOnly, Consumer<String> warnings)
+      throws IOException {
+    requireEmpty(folder);
+    return new FolderMount(files, prefix, folder.toRealPath(), readOnly, warnings);
+  }
+
+  /// Answers the kernel until the folder is unmounted, or until [#stop].
+  public void serve() throws IOException {
+    try (var arena = Arena.ofConfined()) {
+      var buffer = arena.allocate(REQUEST_BYTES);
+      for (int count; (count = device.read(buffer)) > 0; ) {
+        var request = Request.of(buffer.asSlice(0, count).toArray(ValueLayout.JAVA_BYTE));
+        requests.execute(() -> reply(request));
+      }
+    }
+    synchronized (this) {
+      unmounted = !stopped;
+    }
+  }
+
+  /// Makes [#serve] return.
+  public synchronized void stop() {
+    if (!stopped) {
+      stopped = true;
+      try {
+        device.wake();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  /// Answers the requests that it has taken, drops the files that are still being written, and
+  /// unmounts, also if the folder is in use.
+  @Override
+  public void close() throws IOException {
+    stop();
+    requests.close();
+    session.end();
+    device.close();
+    helpers.close();
+    if (!unmounted) {
+      unmount();
+    }
+  }
+
+  private static void requireEmpty(Path folder) throws IOException {
+    try (var entries = Files.newDirectoryStream(folder)) {
+      if (entries.iterator().hasNext()) {
+        throw new StorageException.InvalidArgument(
+            folder + " is not empty, and a mount would hide what is in it; name an empty folder");
+      }
+    } catch (NoSuchFileException | NotDirectoryException _) {
+      throw new StorageException.NotFound("there is no folder %s; make it first".formatted(folder));
+    } catch (AccessDeniedException _) {
+      throw StorageException.Denied.to(folder);
+    } catch (FileSystemException e) {
+      throw new StorageException.Failed(
+          "%s cannot be read: %s; if a mount there was killed, clear it with 'fusermount3 -u'"
+              .formatted(folder, e.getReason()),
+          e);
+    }
+  }
+
+  /// A program waits for ever unless it gets a reply, so even a bug gives one.
+  private void reply(Request request) {
+    var reply = Replies.to(request, Errno.EIO, Replies.EMPTY);
+    try {
+      reply = session.answer(request);
+    } finally {
+      send(reply);
+    }
+  }
+
+  private void send(byte[] reply) {
+    if (reply.length > 0) {
+      try (var arena = Arena.ofConfined()) {
+        device.write(arena.allocateFrom(ValueLayout.JAVA_BYTE, reply));
+      } catch (IOException e) {
+        LOG.log(System.Logger.Level.ERROR, "the kernel has not taken a reply", e);
+      }
+    }
+  }
+
+  private void unmount() throws IOException {
+    try {
+      var command = Command.of("fusermount3", "-u", "-z", "--", folder.toString());
+      var result = LocalCommands.direct().run(command);
+      if (result.exit() != 0) {
+        throw notUnmounted(result.stderr().strip());
+      }
+    } catch (CommandFailure e) {
+      throw notUnmounted(String.valueOf(e.getMessage()));
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw notUnmounted("interrupted");
+    }
+  }
+
+  private StorageException notUnmounted(String why) {
+    return new StorageException.Failed(
+        "%s is served no more, but could not be unmounted: %s; try 'umount'"
+            .formatted(folder, why));
+  }
+
+  private static ExecutorService threads(String name) {
+    return Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name(name, 1).factory());
+  }
+}

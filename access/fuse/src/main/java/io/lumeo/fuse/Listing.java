@@ -1,0 +1,105 @@
+package io.lumeo.fuse;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.FilePage;
+import io.lumeo.cluster.protocol.FileQuery;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// An open folder. It holds one page of the cluster's list at a time, however large the folder is.
+/// Thread-safe.
+///
+/// Left out is what cannot have its name here: an empty one, `.`, `..`, one of more than 255 bytes,
+/// and a folder that is called as a file is.
+final class Listing {
+  static final int MAX_NAME_BYTES = 255;
+
+  record Entry(String name, boolean folder) {}
+
+  /// That of the cluster.
+  private static final Comparator<String> ORDER =
+      Comparator.comparing(name -> name.getBytes(UTF_8), Arrays::compareUnsigned);
+
+  private final FileStore files;
+  private final String prefix;
+  private final Supplier<Set<String>> beingWritten;
+
+  private final List<Entry> window = new ArrayList<>();
+  private long windowStart;
+  private @Nullable FileQuery next;
+  private Set<String> listedFirst = Set.of();
+
+  /// The files with whose names the last name begins: only they can be called as a later folder.
+  private final Deque<String> stems = new ArrayDeque<>();
+
+  /// Creates one.
+  ///
+  /// @param beingWritten the names of files in the folder that the cluster may not know yet
+  Listing(FileStore files, String prefix, Supplier<Set<String>> beingWritten) {
+    this.files = files;
+    this.prefix = prefix;
+    this.beingWritten = beingWritten;
+    rewind();
+  }
+
+  /// At most `most` entries from this index on; none at the end.
+  synchronized List<Entry> from(long index, int most) throws IOException {
+    if (index == 0 || index < windowStart) {
+      rewind();
+    }
+    while (index >= windowStart + window.size() && next != null) {
+      var page = files.list(next);
+      windowStart += window.size();
+      window.clear();
+      add(page);
+      next = page.next();
+    }
+    int first = Math.clamp(index - windowStart, 0, window.size());
+    return List.copyOf(window.subList(first, Math.min(window.size(), first + most)));
+  }
+
+  private void rewind() {
+    next = FileQuery.of(FileQuery.Scope.CURRENT, prefix, "/");
+    listedFirst = beingWritten.get();
+    stems.clear();
+    windowStart = 0;
+    window.clear();
+    window.add(new Entry(".", true));
+    window.add(new Entry("..", true));
+    listedFirst.forEach(name -> window.add(new Entry(name, false)));
+  }
+
+  private void add(FilePage page) {
+    var paths = new ArrayList<>(page.folders());
+    page.files().forEach(file -> paths.add(file.path()));
+    paths.stream().map(path -> path.substring(prefix.length())).sorted(ORDER).forEach(this::add);
+  }
+
+  private void add(String rest) {
+    while (!stems.isEmpty() && !rest.startsWith(stems.getLast())) {
+      stems.removeLast();
+    }
+    boolean folder = rest.endsWith("/");
+    var name = folder ? rest.substring(0, rest.length() - 1) : rest;
+    if (canBeShown(name) && !name.equals(stems.peekLast()) && !listedFirst.contains(name)) {
+      window.add(new Entry(name, folder));
+    }
+    if (!folder) {
+      stems.addLast(name);
+    }
+  }
+
+  private static boolean canBeShown(String name) {
+    return !Set.of("", ".", "..").contains(name) && name.getBytes(UTF_8).length <= MAX_NAME_BYTES;
+  }
+}

@@ -1,0 +1,68 @@
+package io.lumeo.fuse;
+
+import io.lumeo.block.linux.Errno;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/// The nodes that the kernel knows, by number and by path. It counts how often it was told of each,
+/// and says when it forgets. Thread-safe; it never waits for a node.
+final class Nodes {
+  static final long ROOT = 1;
+
+  /// Numbers are inode numbers too. [Processes] knows an open file by that alone, so they are far
+  /// from those of any other file system.
+  private long lastId = ThreadLocalRandom.current().nextLong(1L << 48, 1L << 52);
+
+  private final Map<Long, Node> byId = new HashMap<>();
+  private final Map<Long, Long> lookups = new HashMap<>();
+  private final Map<String, Node> byPath = new HashMap<>();
+
+  synchronized long nextId() {
+    return ++lastId;
+  }
+
+  synchronized Node get(long id) throws Refusal {
+    var node = byId.get(id);
+    if (node == null) {
+      throw new Refusal(Errno.ESTALE);
+    }
+    return node;
+  }
+
+  synchronized String nameOf(long id) {
+    var node = byId.get(id);
+    return node == null ? "a file" : "/" + node.path;
+  }
+
+  synchronized @Nullable Node at(String path) {
+    return byPath.get(path);
+  }
+
+  /// The kernel is about to be told of it.
+  synchronized void tell(Node node) {
+    byId.put(node.id, node);
+    byPath.put(node.path, node);
+    lookups.merge(node.id, 1L, Long::sum);
+  }
+
+  synchronized void forget(long id, long count) {
+    if (id != ROOT && lookups.merge(id, -count, Long::sum) <= 0) {
+      lookups.remove(id);
+      var node = byId.remove(id);
+      if (node != null) {
+        byPath.remove(node.path, node);
+      }
+    }
+  }
+
+  synchronized void unlink(String path) {
+    byPath.remove(path);
+  }
+
+  synchronized void moved(Node node, String from) {
+    byPath.remove(from, node);
+    byPath.put(node.path, node);
+  }
+}

@@ -1,0 +1,136 @@
+package io.lumeo.fuse;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.List;
+
+/// The bodies of replies, as version 7.31 of `linux/fuse.h` lays them out.
+///
+/// @param user who owns every file, with `group`
+@SuppressWarnings("ByteBufferBackingArray") // every buffer is allocated here, whole
+record Replies(int user, int group) {
+  static final int MAX_WRITE_BYTES = 1 << 20;
+  static final byte[] EMPTY = {};
+
+  /// The least that a `fuse_dirent` takes.
+  static final int MIN_ENTRY_BYTES = 32;
+
+  private static final int MAJOR = 7;
+  private static final int MINOR = 31;
+  private static final int ATOMIC_O_TRUNC = 1 << 3;
+  private static final int BIG_WRITES = 1 << 5;
+  private static final int MAX_PAGES = 1 << 22;
+  private static final int FOPEN_DIRECT_IO = 1;
+  private static final int PAGE_BYTES = 4096;
+
+  private static final int HEADER_BYTES = 16;
+  private static final int ATTR_BYTES = 88;
+  private static final int DIRENT_BYTES = 24;
+  private static final int S_IFDIR = 0040000;
+  private static final int S_IFREG = 0100000;
+  private static final int DT_DIR = 4;
+  private static final int DT_REG = 8;
+  private static final long UNKNOWN_INODE = 0xffff_ffffL;
+
+  /// How long the kernel believes a name or a status.
+  private static final long VALID_SECONDS = 1;
+
+  /// `fuse_out_header` and the body.
+  static byte[] to(Request request, int errno, byte[] body) {
+    int length = HEADER_BYTES + body.length;
+    return of(length).putInt(length).putInt(-errno).putLong(request.unique()).put(body).array();
+  }
+
+  /// `fuse_init_out`. Without `ASYNC_READ` the kernel reads ahead in order, as a stream needs it.
+  static byte[] init(int readAheadBytes, int offered) {
+    return of(64)
+        .putInt(MAJOR)
+        .putInt(MINOR)
+        .putInt(readAheadBytes)
+        .putInt(offered & (ATOMIC_O_TRUNC | BIG_WRITES | MAX_PAGES))
+        .putInt(0) // the kernel's own limits for requests in the background
+        .putInt(MAX_WRITE_BYTES)
+        .putInt(1) // times are exact to the nanosecond
+        .putShort((short) (MAX_WRITE_BYTES / PAGE_BYTES))
+        .array();
+  }
+
+  /// `fuse_entry_out`.
+  byte[] entry(Status status) {
+    long valid = status.settled() ? VALID_SECONDS : 0;
+    var out = of(40 + ATTR_BYTES).putLong(status.node()).putLong(0);
+    return attr(out.putLong(valid).putLong(valid).putLong(0), status);
+  }
+
+  /// `fuse_attr_out`.
+  byte[] status(Status status) {
+    return attr(
+        of(16 + ATTR_BYTES).putLong(status.settled() ? VALID_SECONDS : 0).putLong(0), status);
+  }
+
+  /// `fuse_open_out`. Writes pass the page cache by: they come in order, and from their writer.
+  static byte[] opened(long handle, boolean writing) {
+    return of(16).putLong(handle).putInt(writing ? FOPEN_DIRECT_IO : 0).array();
+  }
+
+  byte[] created(Status status, long handle, boolean writing) {
+    var entry = entry(status);
+    var opened = opened(handle, writing);
+    return of(entry.length + opened.length).put(entry).put(opened).array();
+  }
+
+  /// `fuse_write_out`.
+  static byte[] written(int bytes) {
+    return of(8).putInt(bytes).array();
+  }
+
+  /// `fuse_statfs_out`, with no sizes: what fits depends on each folder's rule.
+  static byte[] fileSystem() {
+    return of(80)
+        .position(5 * Long.BYTES)
+        .putInt(PAGE_BYTES)
+        .putInt(Listing.MAX_NAME_BYTES)
+        .putInt(PAGE_BYTES)
+        .array();
+  }
+
+  /// As many `fuse_dirent` as fit. Each tells the index of the next.
+  static byte[] entries(List<Listing.Entry> entries, long firstIndex, int mostBytes) {
+    var out = of(mostBytes);
+    long next = firstIndex;
+    for (var entry : entries) {
+      var name = entry.name().getBytes(UTF_8);
+      int padded = Math.ceilDiv(name.length, Long.BYTES) * Long.BYTES;
+      if (DIRENT_BYTES + padded > out.remaining()) {
+        break;
+      }
+      out.putLong(UNKNOWN_INODE).putLong(++next).putInt(name.length);
+      out.putInt(entry.folder() ? DT_DIR : DT_REG).put(Arrays.copyOf(name, padded));
+    }
+    return Arrays.copyOf(out.array(), out.position());
+  }
+
+  /// Ends a reply with `fuse_attr`. One link tells `find` that a folder's count means nothing.
+  private byte[] attr(ByteBuffer out, Status status) {
+    var time = status.attributes().modifiedAt();
+    long seconds = time.getEpochSecond();
+    int nanos = time.getNano();
+    out.putLong(status.node()).putLong(status.sizeBytes());
+    out.putLong(Math.ceilDiv(status.sizeBytes(), 512));
+    out.putLong(seconds)
+        .putLong(seconds)
+        .putLong(seconds)
+        .putInt(nanos)
+        .putInt(nanos)
+        .putInt(nanos);
+    out.putInt((status.folder() ? S_IFDIR : S_IFREG) | status.attributes().permissions());
+    return out.putInt(1).putInt(user).putInt(group).putInt(0).putInt(MAX_WRITE_BYTES).array();
+  }
+
+  private static ByteBuffer of(int bytes) {
+    return ByteBuffer.allocate(bytes).order(ByteOrder.nativeOrder());
+  }
+}

@@ -1,0 +1,54 @@
+package io.lumeo.fuse;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.block.linux.Errno;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.CharacterCodingException;
+
+/// A request of the kernel: `fuse_in_header` of `linux/fuse.h`, and what follows it. For one
+/// thread.
+///
+/// @param thread that made the call, or 0 if it is in another PID namespace
+record Request(Opcode opcode, long unique, long node, int thread, ByteBuffer body) {
+  static Request of(byte[] bytes) {
+    var in = ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder());
+    var _ = in.getInt(); // the length
+    var opcode = Opcode.of(in.getInt());
+    long unique = in.getLong();
+    long node = in.getLong();
+    var _ = in.getLong(); // user and group: the kernel lets in only those of the mount
+    int thread = in.getInt();
+    var _ = in.getInt(); // extensions, of which none was agreed
+    return new Request(opcode, unique, node, thread, in);
+  }
+
+  int u32() {
+    return body.getInt();
+  }
+
+  long u64() {
+    return body.getLong();
+  }
+
+  Request skip(int bytes) {
+    body.position(body.position() + bytes);
+    return this;
+  }
+
+  /// The next name, which ends with NUL.
+  String name() throws Refusal {
+    int length = 0;
+    while (body.get(body.position() + length) != 0) {
+      length++;
+    }
+    var bytes = body.slice(body.position(), length);
+    skip(length + 1);
+    try {
+      return UTF_8.newDecoder().decode(bytes).toString();
+    } catch (CharacterCodingException _) {
+      throw new Refusal(Errno.EILSEQ);
+    }
+  }
+}

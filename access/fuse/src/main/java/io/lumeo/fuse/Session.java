@@ -1,0 +1,257 @@
+package io.lumeo.fuse;
+
+import io.lumeo.block.linux.Errno;
+import io.lumeo.cluster.files.FileStore;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Answers the kernel's requests for one mount: bytes in, bytes out. Thread-safe; a call waits as
+/// long as the cluster does.
+final class Session {
+  private static final int ACCESS_MODE = 3;
+  private static final int O_EXCL = 0x80;
+  private static final int O_TRUNC = 0x200;
+  private static final int O_APPEND = 0x400;
+  private static final int RENAME_NOREPLACE = 1;
+  private static final int FATTR_MODE = 1;
+  private static final int FATTR_SIZE = 1 << 3;
+  private static final int FATTR_MTIME = 1 << 5;
+  private static final int FATTR_FH = 1 << 6;
+
+  /// Some thirty thousand years, which is what [Attributes] reads back.
+  private static final long MAX_SECONDS = 999_999_999_998L;
+
+  private final Tree tree;
+  private final Downloads downloads;
+  private final Processes processes;
+  private final Replies replies;
+  private final Consumer<String> warnings;
+  private final AtomicLong lastHandle = new AtomicLong();
+  private final Map<Long, OpenFile> openFiles = new ConcurrentHashMap<>();
+  private final Map<Long, Listing> openFolders = new ConcurrentHashMap<>();
+
+  /// Creates one.
+  ///
+  /// @param threads runs each upload at once
+  Session(
+      FileStore files,
+      String prefix,
+      Replies replies,
+      Processes processes,
+      Executor threads,
+      InstantSource clock,
+      Consumer<String> warnings) {
+    this.tree = new Tree(files, prefix, new Uploads(files, threads), clock, openFiles::values);
+    this.downloads = new Downloads(files);
+    this.processes = processes;
+    this.replies = replies;
+    this.warnings = warnings;
+  }
+
+  /// The reply; no bytes where the kernel expects none.
+  byte[] answer(Request request) {
+    try {
+      var body = carryOut(request);
+      return body == null ? Replies.EMPTY : Replies.to(request, 0, body);
+    } catch (IOException e) {
+      var refusal = Refusal.of(e);
+      if (refusal.getMessage() != null) {
+        warn(request.node(), refusal.getMessage());
+      }
+      return Replies.to(request, refusal.errno(), Replies.EMPTY);
+    }
+  }
+
+  /// Drops all that is not committed. No request may be under way.
+  void end() {
+    for (var open : openFiles.values()) {
+      if (open.node.abandon(open, new Refusal(Errno.EIO))) {
+        warn(open.node.id, "it was still open; what was written is dropped");
+      }
+    }
+  }
+
+  /// After `ENOSYS` the kernel does without: it keeps locks itself, refuses extended attributes,
+  /// and lets no signal interrupt a request, which would cost a writer its file.
+  private byte @Nullable [] carryOut(Request in) throws IOException {
+    return switch (in.opcode()) {
+      case INIT -> Replies.init(in.skip(8).u32(), in.u32());
+      case STATFS -> Replies.fileSystem();
+      case LOOKUP -> replies.entry(tree.lookUp(in.node(), in.name()));
+      case FORGET, BATCH_FORGET -> {
+        forget(in);
+        yield null;
+      }
+      case GETATTR -> replies.status(tree.node(in.node()).status());
+      case SETATTR -> setAttributes(in);
+      case MKDIR -> {
+        int mode = in.u32();
+        yield replies.entry(tree.makeFolder(in.node(), in.skip(4).name(), mode));
+      }
+      case UNLINK -> done(() -> tree.delete(in.node(), in.name()));
+      case RMDIR -> done(() -> tree.deleteFolder(in.node(), in.name()));
+      case RENAME, RENAME2 -> done(() -> rename(in));
+      case CREATE -> create(in);
+      case OPEN -> open(in);
+      case READ -> downloads.read(handle(openFiles, in.u64()).node, in.u64(), in.u32());
+      case WRITE -> write(in);
+      case FLUSH -> done(() -> handle(openFiles, in.u64()).close(in.thread()));
+      case FSYNC -> {
+        var open = handle(openFiles, in.u64());
+        yield done(() -> open.node.commit(open));
+      }
+      case RELEASE -> done(() -> release(in.u64()));
+      case OPENDIR -> Replies.opened(add(openFolders, tree.list(in.node())), false);
+      case READDIR -> list(in);
+      case RELEASEDIR -> done(() -> openFolders.remove(in.u64()));
+      case SYMLINK, LINK, MKNOD -> throw new Refusal(Errno.EOPNOTSUPP);
+      case OTHER -> throw new Refusal(Errno.ENOSYS);
+    };
+  }
+
+  private void forget(Request in) {
+    if (in.opcode() == Opcode.FORGET) {
+      tree.forget(in.node(), in.u64());
+      return;
+    }
+    int count = in.u32();
+    in.skip(4);
+    for (int i = 0; i < count; i++) {
+      tree.forget(in.u64(), in.u64());
+    }
+  }
+
+  /// `fuse_setattr_in`. Owners and the time of access are accepted and not kept, so that `cp -a`
+  /// and `tar` succeed.
+  private byte[] setAttributes(Request in) throws IOException {
+    int valid = in.u32();
+    long handle = in.skip(4).u64();
+    long sizeBytes = in.u64();
+    long seconds = Math.clamp(in.skip(16).u64(), -MAX_SECONDS, MAX_SECONDS);
+    int nanos = in.skip(12).u32();
+    int mode = in.skip(4).u32();
+    var node = tree.node(in.node());
+    if ((valid & FATTR_SIZE) != 0 && node instanceof FileNode file) {
+      if ((valid & FATTR_FH) != 0) {
+        var open = handle(openFiles, handle);
+        open.writtenBy(in.thread());
+        file.truncate(open, sizeBytes);
+      } else {
+        var writer = new OpenFile(file, processes);
+        file.truncate(writer, sizeBytes);
+        file.commit(writer);
+      }
+    }
+    if ((valid & (FATTR_MODE | FATTR_MTIME)) != 0) {
+      node.change(old ->
+          new Attributes(
+              (valid & FATTR_MODE) != 0 ? mode : old.permissions(),
+              (valid & FATTR_MTIME) != 0
+                  ? Instant.ofEpochSecond(seconds, nanos)
+                  : old.modifiedAt()));
+    }
+    return replies.status(node.status());
+  }
+
+  private void rename(Request in) throws IOException {
+    long newParent = in.u64();
+    int flags = 0;
+    if (in.opcode() == Opcode.RENAME2) {
+      flags = in.u32();
+      in.skip(4);
+    }
+    if ((flags & ~RENAME_NOREPLACE) != 0) {
+      throw new Refusal(Errno.EINVAL);
+    }
+    tree.rename(in.node(), in.name(), newParent, in.name(), flags == 0);
+  }
+
+  private byte[] create(Request in) throws IOException {
+    int flags = in.u32();
+    int mode = in.u32();
+    var open = tree.create(in.node(), in.skip(8).name(), mode, (flags & O_EXCL) != 0, processes);
+    open.writtenBy(in.thread());
+    return replies.created(open.node.status(), add(openFiles, open), (flags & ACCESS_MODE) != 0);
+  }
+
+  /// After `ESTALE` the kernel looks the name up again, so an `open` always gets the latest
+  /// version.
+  private byte[] open(Request in) throws IOException {
+    int flags = in.u32();
+    if (!(tree.node(in.node()) instanceof FileNode file) || !file.refresh()) {
+      throw new Refusal(Errno.ESTALE);
+    }
+    var open = new OpenFile(file, processes);
+    if ((flags & (ACCESS_MODE | O_TRUNC)) != 0) {
+      open.writtenBy(in.thread());
+    }
+    if ((flags & O_TRUNC) != 0) {
+      file.truncate(open, 0);
+    }
+    return Replies.opened(add(openFiles, open), (flags & ACCESS_MODE) != 0);
+  }
+
+  /// `fuse_write_in`. For `O_APPEND` the kernel's offset may be that of a draft that was dropped.
+  private byte[] write(Request in) throws IOException {
+    var open = handle(openFiles, in.u64());
+    long offset = in.u64();
+    int count = in.u32();
+    int flags = in.skip(12).u32();
+    open.writtenBy(in.thread());
+    open.node.write(open, offset, (flags & O_APPEND) != 0, in.skip(4).body().slice());
+    return Replies.written(count);
+  }
+
+  private void release(long handle) throws IOException {
+    var open = handle(openFiles, handle);
+    try {
+      open.release();
+    } finally {
+      openFiles.remove(handle);
+      downloads.forget(open.node);
+    }
+  }
+
+  private byte[] list(Request in) throws IOException {
+    var listing = handle(openFolders, in.u64());
+    long index = in.u64();
+    int mostBytes = in.u32();
+    var entries = listing.from(index, mostBytes / Replies.MIN_ENTRY_BYTES);
+    return Replies.entries(entries, index, mostBytes);
+  }
+
+  private <T> long add(Map<Long, T> open, T value) {
+    long handle = lastHandle.incrementAndGet();
+    open.put(handle, value);
+    return handle;
+  }
+
+  private static <T> T handle(Map<Long, T> open, long handle) throws Refusal {
+    var found = open.get(handle);
+    if (found == null) {
+      throw new Refusal(Errno.EBADF);
+    }
+    return found;
+  }
+
+  private interface Work {
+    void run() throws IOException;
+  }
+
+  private static byte[] done(Work work) throws IOException {
+    work.run();
+    return Replies.EMPTY;
+  }
+
+  /// Others choose paths, and a terminal obeys control characters.
+  private void warn(long node, String reason) {
+    warnings.accept("%s: %s".formatted(tree.nameOf(node), reason).replaceAll("\\p{Cc}", "?"));
+  }
+}

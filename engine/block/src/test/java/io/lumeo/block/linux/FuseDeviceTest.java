@@ -1,0 +1,42 @@
+package io.lumeo.block.linux;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.block.StorageException;
+import java.lang.foreign.Arena;
+import java.nio.file.Path;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// With a named pipe in the place of the kernel; `MountedFilesIT` has the real one.
+class FuseDeviceTest {
+  @Test
+  void aReaderGetsWhatIsWrittenUntilItIsWoken(@TempDir Path folder) throws Exception {
+    var pipe = folder.resolve("pipe").toString();
+    assertThat(new ProcessBuilder("mkfifo", pipe).start().waitFor()).isZero();
+    try (var arena = Arena.ofShared();
+        var reader = Executors.newSingleThreadExecutor();
+        var device = new FuseDevice(Linux.open(pipe, Linux.O_RDWR, 0))) {
+      var buffer = arena.allocate(16);
+      var first = reader.submit(() -> device.read(buffer));
+      var second = reader.submit(() -> device.read(buffer));
+
+      device.write(arena.allocateFrom("request"));
+      int count = first.get();
+      device.wake();
+
+      assertThat(second.get()).isZero();
+      assertThat(count).isEqualTo(8);
+      assertThat(buffer.getString(0)).isEqualTo("request");
+    }
+  }
+
+  @Test
+  void aMountThatFailsSaysWhatItTakes(@TempDir Path folder) {
+    assertThatThrownBy(() -> FuseDevice.mount(folder.resolve("missing"), "ro"))
+        .isInstanceOf(StorageException.class)
+        .hasMessageContaining("package fuse3");
+  }
+}

@@ -1,0 +1,110 @@
+#!/usr/bin/env bash
+# What programs do to the mounted files of a cluster, for MountedFilesIT: in a mount namespace of its own.
+# Usage: mounted-files.sh read_write|read_only LUMEO SCRATCH
+set -eEu -o pipefail
+trap 'echo "line $LINENO: $BASH_COMMAND" >&2; cat log >&2' ERR
+lumeo=$2
+cd "$3"
+
+mounted() { # arguments
+  rm -f said && mkfifo said && mkdir -p m
+  "$lumeo" client mount m "$@" --credentials admin >said 2>log &
+  server=$!
+  exec 9<said
+  read -r line <&9
+  [[ $line == mounted* ]]
+}
+
+refused() { # message; command
+  if "${@:2}" 2>refusal; then return 1; fi
+  grep -q "$1" refusal || { cat refusal >&2 && false; }
+}
+
+holds() { # file; text
+  [ "$(cat "$1")" = "$2" ]
+}
+
+described() { # folder
+  (cd "$1" && find . -type d -printf '%p %m %Ts\n' -o -printf '%p %m %Ts %s\n' | sort)
+}
+
+copies() {
+  mkdir -p 'tree/a b/empty' m/out
+  head -c 9500000 /dev/urandom >tree/large
+  echo text >'tree/a b/文件'
+  touch -d 2001-02-03 tree/nothing 'tree/a b'
+  echo middle | dd of=tree/sparse bs=1K seek=100 status=none
+  truncate -s 300K tree/sparse
+  chmod 440 'tree/a b/文件'
+  chmod 700 tree/sparse 'tree/a b'
+  [ "$UID" != 0 ] || chown 1:1 tree/large
+  cp -a tree m/out/cp
+  mv tree/large large
+  touch -r m/out/cp tree
+  rsync -a tree/ m/out/rsync
+  [ -z "$(rsync -ai tree/ m/out/rsync)" ]
+  mkdir m/out/tar
+  tar -C tree -c . | tar -C m/out/tar -xp
+  mv m/out/tar m/out/moved
+}
+
+redirections() {
+  echo old >m/shell
+  { /bin/echo one; echo two; refused busy dd if=m/shell of=/dev/null; /bin/echo three; } >m/shell
+  holds m/shell $'one\ntwo\nthree'
+  sh -c '/bin/echo new >m/shell 2>&1; echo more >>m/shell'
+  holds m/shell $'new\nmore'
+}
+
+failures() {
+  refused 'not supported' dd if=/dev/zero of=m/shell bs=1 count=1 conv=notrunc
+  refused 'not supported' ln -s shell m/link
+  refused 'not empty' rmdir m/out
+  refused 'too long' touch "m/$(printf %0256d 0)"
+  refused 'multibyte' touch m/$'\xff'
+  for file in shell killed; do
+    bash -c 'exec >"$0"; head -c 9000000 /dev/zero; kill -9 $$' "m/$file" || [ $? = 137 ]
+  done
+  holds m/shell $'new\nmore'
+  [ ! -e m/killed ]
+}
+
+reads() { # folder with the copies
+  for copy in rsync moved; do
+    diff -r tree "$1/$copy"
+    diff <(described tree) <(described "$1/$copy")
+  done
+  diff <(described tree) <(described "$1/cp" | grep -v large)
+  [ "$(sha256sum <"$1/cp/large")" = "$(sha256sum <large)" ]
+  local range=(bs=4099 skip=2040 count=20 status=none)
+  cmp <(dd if="$1/cp/large" "${range[@]}") <(dd if=large "${range[@]}")
+  [ "$(tar -C "$1" -c cp | tar -t | wc -l)" = 7 ]
+  diff <(cd tree && ls -R) <(cd "$1/moved" && ls -R)
+}
+
+read_write() {
+  mounted
+  copies
+  reads m/out
+  redirections
+  failures
+  rm -r m/implied
+  exec 3>m/unfinished
+  echo half >&3
+  kill "$server"
+  wait "$server"
+  grep -q 'unfinished: it was still open' log
+  [ -z "$(ls -A m)" ]
+}
+
+# After read_write.
+read_only() {
+  mounted out --read-only
+  reads m
+  refused 'Read-only' touch m/new
+  fusermount3 -u m
+  wait "$server"
+  [ ! -s log ]
+}
+
+"$1"
