@@ -27,6 +27,7 @@
     <module>engine/thin</module>
     <module>manage/lvm</module>
     <module>manage/copies</module>
+    <module>manage/buckets</module>
     <module>manage/pools</module>
     <module>manage/operations/state</module>
     <module>manage/operations/policies</module>
@@ -331,6 +332,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>copies</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>buckets</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -12,6 +12,7 @@ module io.lumeo.cli {
   requires transitive io.lumeo.storage;
   requires transitive io.lumeo.thin;
   requires io.lumeo.audit;
+  requires io.lumeo.buckets;
   requires io.lumeo.cluster.driver;
   requires io.lumeo.configuration;
   requires io.lumeo.doctor;

@@ -40,6 +40,17 @@ public final class SnapshotCopier {
   @FunctionalInterface
   public interface Applier {
     Outcome apply(StorageSystem system, Change change) throws StorageFailure;
+
+    /// The same, but fails if the system took the change back.
+    default Outcome complete(StorageSystem system, Change change) throws StorageFailure {
+      var outcome = apply(system, change);
+      if (outcome.result() == Outcome.Result.UNDONE) {
+        throw new CommandFailed(
+            "%s could not %s and took back what it had begun; copy again"
+                .formatted(system.name(), change.kind().replace('-', ' ')));
+      }
+      return outcome;
+    }
   }
 
   /// @param source where the snapshots are taken
@@ -72,16 +83,7 @@ public final class SnapshotCopier {
   private CopyProposal propose(String uuid, String pool, Inventory here, Inventory there)
       throws StorageFailure {
     var snapshot = here.volume(uuid).orElseThrow(() -> gone(source, uuid));
-    if (!snapshot.isSnapshot()) {
-      throw new Refused(
-          "%s is no snapshot, and would change while it is copied; take one of it"
-              .formatted(here.nameOf(snapshot)));
-    }
-    if (!snapshot.readOnly()) {
-      throw new Refused(
-          "%s can be written to, and then its copy is one of something else; make it read-only first, or take one that is"
-              .formatted(here.nameOf(snapshot)));
-    }
+    checkUnchanging(here, snapshot);
     var copies =
         there.volumes().stream()
             .filter(copy -> copy.pool().equals(pool) && isOfSameVolume(copy, snapshot))
@@ -109,6 +111,20 @@ public final class SnapshotCopier {
     return new CopyProposal(snapshot, Optional.empty(), Optional.empty(), base, delta(uuid, base));
   }
 
+  /// Refuses what could change while it is copied.
+  public static void checkUnchanging(Inventory here, Volume snapshot) throws Refused {
+    if (!snapshot.isSnapshot()) {
+      throw new Refused(
+          "%s is no snapshot, and would change while it is copied; take one of it"
+              .formatted(here.nameOf(snapshot)));
+    }
+    if (!snapshot.readOnly()) {
+      throw new Refused(
+          "%s can be written to, and then its copy is one of something else; make it read-only first, or take one that is"
+              .formatted(here.nameOf(snapshot)));
+    }
+  }
+
   /// The original snapshot, when a copy is sent back to its source.
   private static Optional<Volume> original(Volume copy, String pool, Inventory there) {
     return OwnTags.copiedIn(copy.tags())
@@ -133,8 +149,8 @@ public final class SnapshotCopier {
     return OwnTags.copiedIn(copy.tags()).filter(snapshot::equals).isPresent();
   }
 
-  /// A snapshot with an unknown origin is its own lineage.
-  private static String originOf(Volume snapshot) {
+  /// The uuid of a snapshot's volume. One with an unknown origin is its own lineage.
+  public static String originOf(Volume snapshot) {
     var origin = snapshot.origin();
     return origin == null ? snapshot.uuid() : origin;
   }
@@ -165,7 +181,8 @@ public final class SnapshotCopier {
                 base -> Duration.between(takenAt(base.snapshot()), takenAt).abs()));
   }
 
-  private static Instant takenAt(Volume snapshot) {
+  /// When a snapshot was taken; of a copy, when its original was.
+  public static Instant takenAt(Volume snapshot) {
     var createdAt = snapshot.createdAt();
     return OwnTags.createdIn(snapshot.tags()).orElse(createdAt == null ? Instant.EPOCH : createdAt);
   }
@@ -198,7 +215,7 @@ public final class SnapshotCopier {
     long carried =
         new Transfer(source, request.snapshot(), target, copy, room, progress)
             .transfer(proposal.delta(), proposal.begun().isPresent());
-    change(target, new Change.CompleteCopy(copy));
+    applier.complete(target, new Change.CompleteCopy(copy));
     releaseOlderHolds(request, here);
     return new Copied(
         copy,
@@ -223,7 +240,7 @@ public final class SnapshotCopier {
               && (isCopyOf(copy, request.snapshot())
                   || OwnTags.copiedIn(copy.tags()).flatMap(here::volume).isEmpty());
       if (isUnresumable) {
-        change(target, new Change.Purge(copy.uuid()));
+        applier.complete(target, new Change.Purge(copy.uuid()));
       }
     }
   }
@@ -238,7 +255,7 @@ public final class SnapshotCopier {
 
   private String begin(CopyRequest request, CopyProposal proposal) throws StorageFailure {
     var base = proposal.base().map(common -> common.copy().uuid());
-    return change(target, beginning(request, proposal)).volumes().stream()
+    return applier.complete(target, beginning(request, proposal)).volumes().stream()
         .filter(made -> !base.equals(Optional.of(made)))
         .findFirst()
         .orElseThrow(() -> gone(target, request.name()));
@@ -267,14 +284,14 @@ public final class SnapshotCopier {
             .orElse(Long.MAX_VALUE);
     long wanted = proposal.snapshot().sizeBytes();
     if (now < wanted) {
-      change(target, new Change.ExtendVolume(copy, wanted, Change.WithFileSystem.LEAVE));
+      applier.complete(target, new Change.ExtendVolume(copy, wanted, Change.WithFileSystem.LEAVE));
     }
   }
 
   private void hold(Volume snapshot, String holder) throws StorageFailure {
     var tag = OwnTags.hold(holder);
     if (!snapshot.tags().contains(tag)) {
-      change(
+      applier.complete(
           source,
           new Change.SetTags(snapshot.uuid(), new TreeSet<>(List.of(tag)), new TreeSet<>()));
     }
@@ -290,19 +307,9 @@ public final class SnapshotCopier {
       if (other.tags().contains(tag)
           && originOf(other).equals(originOf(copied))
           && takenAt(other).isBefore(takenAt(copied))) {
-        change(
+        applier.complete(
             source, new Change.SetTags(other.uuid(), new TreeSet<>(), new TreeSet<>(List.of(tag))));
       }
     }
-  }
-
-  private Outcome change(StorageSystem system, Change change) throws StorageFailure {
-    var outcome = applier.apply(system, change);
-    if (outcome.result() == Outcome.Result.UNDONE) {
-      throw new CommandFailed(
-          "%s could not %s and took back what it had begun; copy again"
-              .formatted(system.name(), change.kind().replace('-', ' ')));
-    }
-    return outcome;
   }
 }

@@ -17,15 +17,15 @@ import java.util.Objects;
 ///
 /// @param system that has the pool
 /// @param pool as it was when the copy was planned
-record TargetSpace(StorageSystem system, Pool pool) {
+public record TargetSpace(StorageSystem system, Pool pool) {
 
   /// Checks the extents against the free space at planning time.
-  void check(List<Extent> parts) throws OutOfSpace {
+  public void check(List<Extent> parts) throws OutOfSpace {
     check(parts, pool.data());
   }
 
   /// Checks them against the free space now.
-  void checkNow(List<Extent> parts) throws StorageFailure {
+  public void checkNow(List<Extent> parts) throws StorageFailure {
     var now =
         system.usage().stream()
             .filter(sample -> sample.uuid().equals(pool.uuid()))

@@ -19,6 +19,9 @@ public record Address(String system, String path) {
   ///
   /// @throws IllegalArgumentException with one line for the user if it is malformed
   public static Address parse(String text) {
+    if (text.matches("s3://[^:]*")) {
+      return new Address(text, ""); // a bucket as a whole
+    }
     int colon = text.lastIndexOf(':');
     var address = new Address(text.substring(0, Math.max(0, colon)), text.substring(colon + 1));
     var problem = colon == 0 ? Optional.of("the system before ':' is missing") : address.problem();

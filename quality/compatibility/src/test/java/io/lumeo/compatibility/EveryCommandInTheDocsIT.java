@@ -63,6 +63,7 @@ class EveryCommandInTheDocsIT {
           .filter(file -> !file.getParent().endsWith("zh-CN")) // the same commands once more
           .map(EveryCommandInTheDocsIT::read)
           .filter(document -> !document.file().endsWith(S3InTheManualIT.PAGE))
+          .filter(document -> !document.file().endsWith(S3InTheManualIT.PAGE_OF_COPIES))
           .filter(document -> !document.steps().isEmpty())
           .filter(
               document -> ClusterCarePagesIT.PAGES.stream().noneMatch(document.file()::endsWith))

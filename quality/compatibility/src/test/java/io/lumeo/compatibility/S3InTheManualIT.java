@@ -7,16 +7,28 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs the manual's page on S3: `cluster up`, keys, restic, and a bucket that rclone mounts.
+/// Runs the manual's pages on S3: keys, restic, a bucket that rclone mounts, and copies in a
+/// bucket.
 @Nightly
 @Tag("docs")
 @Tag("s3")
+@Tag("buckets")
 class S3InTheManualIT {
   static final String PAGE = "cluster-s3.md";
+  static final String PAGE_OF_COPIES = "buckets.md";
 
   @Test
   void thePageDoesWhatItSays(@TempDir Path scratch) throws IOException, InterruptedException {
-    var page = Path.of(System.getProperty("lumeo.root"), "docs/manual", PAGE).toAbsolutePath();
+    run(PAGE, scratch);
+  }
+
+  @Test
+  void soDoesThePageOfCopies(@TempDir Path scratch) throws IOException, InterruptedException {
+    run(PAGE_OF_COPIES, scratch);
+  }
+
+  private static void run(String name, Path scratch) throws IOException, InterruptedException {
+    var page = Path.of(System.getProperty("lumeo.root"), "docs/manual", name).toAbsolutePath();
     new PageRunner(scratch).run(Document.read(page));
   }
 }

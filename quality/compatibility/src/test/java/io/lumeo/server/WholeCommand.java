@@ -10,6 +10,8 @@ import java.io.PrintWriter;
 import java.io.Reader;
 import java.io.StringWriter;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// `lumeo` with all its commands in a test's own process, for tests that ask it much. It is in the
@@ -19,6 +21,21 @@ public final class WholeCommand {
 
   /// Runs a command that waits for no end; arguments are turned to strings.
   public static Tool.Result run(Object... arguments) {
+    return runWith(Map.of(), arguments);
+  }
+
+  /// The same with further environment variables.
+  public static Tool.Result runWith(Map<String, String> variables, Object... arguments) {
+    var real = ProcessEnvironment.real();
+    var environment =
+        new ProcessEnvironment(
+            name ->
+                Optional.ofNullable(variables.get(name)).or(() -> real.environment().apply(name)),
+            real.usualConfiguration(),
+            real.usualState(),
+            real.connections(),
+            real.time(),
+            real.random());
     var words = Lumeo.words(Stream.of(arguments).map(Object::toString).toArray(String[]::new));
     var out = new StringWriter();
     var err = new StringWriter();
@@ -29,7 +46,7 @@ public final class WholeCommand {
             new PrintWriter(err),
             () -> false,
             "lumeo");
-    var entries = Main.entries(ProcessEnvironment.real(), console, StopSignal.NEVER);
+    var entries = Main.entries(environment, console, StopSignal.NEVER);
     int exit = Lumeo.commandLine(console, entries, words).execute(words);
     console.out().flush();
     console.err().flush();

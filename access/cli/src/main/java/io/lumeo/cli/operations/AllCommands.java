@@ -84,12 +84,16 @@ public final class AllCommands {
             () -> new SnapshotRestore(session)),
         new Entry(
             "snapshot copy",
-            "Copies a snapshot to a folder or another machine; later copies carry only the difference.",
+            "Copies a snapshot to a folder, a machine or S3; later copies carry only the difference.",
             () -> new SnapshotCopy(session)),
         new Entry(
             "volume copy",
-            "Takes a snapshot of a volume and copies it to a folder or another machine.",
+            "Takes a snapshot of a volume and copies it to a folder, a machine or S3.",
             () -> new SnapshotCopy(session)),
+        new Entry(
+            "bucket",
+            "List, verify and delete the copies of snapshots in an S3 bucket.",
+            () -> new BucketCommands(session)),
         new Entry(
             "snapshot hold",
             "Holds a snapshot in somebody's name: no policy deletes it.",

@@ -82,9 +82,11 @@ record CopyDestination(String system, Optional<String> pool) {
     return true;
   }
 
-  /// Makes the pool, and returns its size in bytes.
-  long makePool() throws IOException {
-    return NewPool.makeIn(Address.folderOf(system).orElseThrow());
+  /// Makes the pool, and says so.
+  RunLine makePool() throws IOException {
+    var size = Words.bytes(NewPool.makeIn(Address.folderOf(system).orElseThrow()));
+    return RunLine.done(
+        system, "", "made a pool of %s; it takes space as it fills".formatted(size));
   }
 
   /// Reads the pool. Messages call its system as the user did, since every folder's is `local`.

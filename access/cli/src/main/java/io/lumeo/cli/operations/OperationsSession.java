@@ -2,9 +2,13 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PollResult;
+import io.lumeo.buckets.Bucket;
+import io.lumeo.buckets.BucketUrl;
+import io.lumeo.buckets.S3Store;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.HostOptions;
+import io.lumeo.cli.Output;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.StopSignal;
@@ -31,6 +35,24 @@ record OperationsSession(ProcessEnvironment environment, Console console, StopSi
 
   Instant now() {
     return environment.time().instant();
+  }
+
+  /// The progress of a transfer, which from now on Ctrl-C stops.
+  TransferLine transferLine(Output output) {
+    stop.arm();
+    return new TransferLine(
+        console.err(), output.isWatched(console), stop::isAsked, environment.time());
+  }
+
+  // --- buckets
+
+  /// @param url `s3://BUCKET/PREFIX`
+  S3Store objectStore(String url) throws StorageFailure {
+    return S3Store.open(BucketUrl.parse(url), environment.environment(), environment.time());
+  }
+
+  Bucket bucket(S3Store store) {
+    return new Bucket(store, environment.time(), environment.random());
   }
 
   // --- the configuration and its state

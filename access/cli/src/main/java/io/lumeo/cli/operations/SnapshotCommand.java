@@ -81,6 +81,10 @@ abstract class SnapshotCommand implements Callable<Integer> {
     }
   }
 
+  Address address() {
+    return address;
+  }
+
   /// The snapshot of the address.
   Found find() throws StorageFailure, IOException {
     return find(false);

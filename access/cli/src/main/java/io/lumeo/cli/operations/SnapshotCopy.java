@@ -3,6 +3,10 @@ package io.lumeo.cli.operations;
 import io.lumeo.agent.Author;
 import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.buckets.Bucket;
+import io.lumeo.buckets.BucketUrl;
+import io.lumeo.buckets.SnapshotUpload;
+import io.lumeo.buckets.StoredCopy;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.NameResolver;
@@ -22,7 +26,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo snapshot copy` and `lumeo volume copy`: an incremental copy to another system.
+/// `lumeo snapshot copy` and `lumeo volume copy`: an incremental copy to another system or a
+/// bucket.
 @Command(
     name = "copy",
     footer = {
@@ -30,7 +35,9 @@ import picocli.CommandLine.Parameters;
       "If ADDRESS is a volume, a snapshot of it is taken first, and stays.",
       "Only what differs from the last snapshot that was copied there is carried. That one is held"
           + " until the next is there; 'lumeo snapshot release' ends it. A copy that is cut short"
-          + " goes on when the same snapshot is copied again."
+          + " goes on when the same snapshot is copied again.",
+      "A bucket gets only the chunks that it lacks, and nothing is held for it; see 'lumeo bucket'."
+          + " The ADDRESS of a copy there is s3://BUCKET/PREFIX:VOLUME@SNAPSHOT."
     })
 final class SnapshotCopy extends SnapshotCommand {
   private static final DateTimeFormatter UTC =
@@ -43,7 +50,7 @@ final class SnapshotCopy extends SnapshotCommand {
       paramLabel = "TARGET",
       description =
           "A folder such as ./backup or /mnt/disk/backup, where a pool is made if there is none; a"
-              + " configured name; or HOST:GROUP/POOL, a thin pool that ssh reaches (HOST: if it has"
+              + " configured name; s3://BUCKET/PREFIX; or HOST:GROUP/POOL, a thin pool that ssh reaches (HOST: if it has"
               + " only one).")
   private String target = "";
 
@@ -59,7 +66,13 @@ final class SnapshotCopy extends SnapshotCommand {
 
   @Override
   public Integer call() throws StorageFailure, IOException {
+    if (BucketUrl.isMeant(address().system())) {
+      return new CopyFromBucket(session, options, dryRun).copy(address(), target, name);
+    }
     var found = findOrVolume();
+    if (BucketUrl.isMeant(target)) {
+      return toBucket(found);
+    }
     var locator = new SystemLocator(session.environment(), options);
     var destination = CopyDestination.parse(target, Words.quoted(found.name()), locator);
     if (destination.needsPool()) {
@@ -67,12 +80,7 @@ final class SnapshotCopy extends SnapshotCommand {
         var what = "make a pool in %s, and carry all that it holds".formatted(destination.system());
         return print(found, found.would(what));
       }
-      var size = Words.bytes(destination.makePool());
-      lines.add(
-          RunLine.done(
-              destination.system(),
-              "",
-              "made a pool of %s; it takes space as it fills".formatted(size)));
+      lines.add(destination.makePool());
     }
     var there = destination.open(locator);
     try (var place = open(found)) {
@@ -90,26 +98,92 @@ final class SnapshotCopy extends SnapshotCommand {
       lines.add(rehearse(run, found, there, holder));
       return List.of();
     }
-    var source =
-        found.snapshot().isSnapshot() ? found : snapshot(place, author, found, there, holder);
+    var _ = job(found, there, holder); // refuses the volume's own pool
+    var source = found.snapshot().isSnapshot() ? found : snapshot(place, author, found);
     var job = job(source, there, holder);
-    session.stop().arm();
-    try (var progress =
-        new TransferLine(
-            session.console().err(),
-            options.output().isWatched(session.console()),
-            session.stop()::isAsked,
-            session.environment().time())) {
+    try (var progress = session.transferLine(options.output())) {
       var copied = run.copy(job, progress);
       lines.add(source.done(CopyRun.words(job, copied)));
       return wayBack(source, there, copied.name());
     } catch (StorageFailure failure) {
-      if (!found.snapshot().isSnapshot()) {
-        session
-            .console()
-            .warn("%s was taken and stays; copy that to go on".formatted(source.name()));
-      }
+      warnIfTaken(found, source);
       throw failure;
+    }
+  }
+
+  private int toBucket(Found found) throws StorageFailure, IOException {
+    CopyRun.checkWithinReach(found.host());
+    try (var store = session.objectStore(target);
+        var place = open(found)) {
+      var bucket = session.bucket(store);
+      if (dryRun) {
+        return print(found, rehearse(found, bucket));
+      }
+      var author = session.environment().byHand();
+      var source = found;
+      if (!found.snapshot().isSnapshot()) {
+        var _ = bucket.contents(); // a wrong key or bucket leaves no snapshot behind
+        source = snapshot(place, author, found);
+      }
+      try {
+        var run = new CopyRun(place.changes(), place.recorder(), author);
+        var address = new Address(bucket.name(), upload(run, source, bucket).shortId());
+        var back =
+            command("as a snapshot where it came from", "copy", address.toString(), home(source));
+        return print(found, lines, List.of("To get it back:", back));
+      } catch (StorageFailure failure) {
+        warnIfTaken(found, source);
+        throw failure;
+      }
+    }
+  }
+
+  private StoredCopy upload(CopyRun run, Found source, Bucket bucket)
+      throws StorageFailure, IOException {
+    var upload = uploadOf(source, bucket);
+    var called = name == null ? source.snapshot().name() : name;
+    try (var progress = session.transferLine(options.output())) {
+      var done =
+          run.recorded(
+              source.host(),
+              source.snapshot().uuid(),
+              "%s to %s".formatted(source.name(), bucket.name()),
+              () -> upload.copy(called, progress),
+              uploaded ->
+                  "%s %s, id %s"
+                      .formatted(source.name(), words(bucket, uploaded), uploaded.copy().id()));
+      lines.add(source.done(words(bucket, done)));
+      return done.copy();
+    }
+  }
+
+  private static SnapshotUpload uploadOf(Found source, Bucket bucket) throws StorageFailure {
+    return new SnapshotUpload(
+        source.host().system(), source.inventory(), source.snapshot(), bucket);
+  }
+
+  private static String words(Bucket bucket, SnapshotUpload.Uploaded done) {
+    return "in %s as %s: %s read, %s sent"
+        .formatted(
+            bucket.name(),
+            done.copy().manifest().name(),
+            Words.bytes(done.readBytes()),
+            Words.bytes(done.sentBytes()));
+  }
+
+  private RunLine rehearse(Found found, Bucket bucket) throws StorageFailure {
+    if (!found.snapshot().isSnapshot()) {
+      var _ = bucket.contents();
+      var _ = found.host().system().plan(snapshotting(found));
+      return found.would("take a snapshot, and copy it to " + bucket.name());
+    }
+    var bytes = Words.bytes(uploadOf(found, bucket).rehearse());
+    return found.would("read %s, and send what of it %s lacks".formatted(bytes, bucket.name()));
+  }
+
+  private void warnIfTaken(Found named, Found source) {
+    if (!named.snapshot().isSnapshot()) {
+      session.console().warn("%s was taken and stays; copy that to go on".formatted(source.name()));
     }
   }
 
@@ -126,10 +200,7 @@ final class SnapshotCopy extends SnapshotCommand {
         : found.would(CopyRun.words(proposal));
   }
 
-  private Found snapshot(
-      LocalOperations place, Author author, Found volume, CopyTarget there, String holder)
-      throws StorageFailure {
-    var _ = job(volume, there, holder); // refuses the volume's own pool
+  private Found snapshot(LocalOperations place, Author author, Found volume) throws StorageFailure {
     var change = snapshotting(volume);
     var system = volume.host().system();
     place.changes().change(system, author, change);
@@ -167,16 +238,19 @@ final class SnapshotCopy extends SnapshotCommand {
   private List<String> wayBack(Found source, CopyTarget there, String copy) {
     var path = there.inventory().pools().size() == 1 ? copy : there.nameOf(copy);
     var address = new Address(there.host().name(), path).toString();
-    var inventory = source.inventory();
-    var pool = inventory.pool(source.snapshot().pool()).orElseThrow();
-    var system = source.system();
-    var home =
-        Address.folderOf(system).isPresent() ? system : system + ":" + inventory.nameOf(pool);
     return List.of(
         "To get it back:",
         command("a file", "restore", address, "--file", "PATH"),
         command("as a volume there", "restore", address, "--to", "NAME"),
-        command("as a snapshot where it came from", "copy", address, home));
+        command("as a snapshot where it came from", "copy", address, home(source)));
+  }
+
+  /// The TARGET that names the pool of a snapshot.
+  private static String home(Found source) {
+    var inventory = source.inventory();
+    var pool = inventory.pool(source.snapshot().pool()).orElseThrow();
+    var system = source.system();
+    return Address.folderOf(system).isPresent() ? system : system + ":" + inventory.nameOf(pool);
   }
 
   private String command(String comment, String... words) {

@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
+import io.lumeo.buckets.BucketUrl;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.operations.LocatedSystem.Configured;
@@ -38,6 +39,11 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
   public LocatedSystem locate(String system) throws StorageFailure, IOException {
     if (system.isEmpty()) {
       return defaultSystem();
+    }
+    if (BucketUrl.isMeant(system)) {
+      throw new StorageFailure.Unsupported(
+          "a bucket only keeps copies; 'lumeo bucket list %s' shows them, and 'lumeo snapshot copy' brings one into a pool"
+              .formatted(BucketUrl.parse(system)));
     }
     var folder = Address.folderOf(system);
     return folder.isPresent() ? inFolder(system, folder.get()) : host(system, system);

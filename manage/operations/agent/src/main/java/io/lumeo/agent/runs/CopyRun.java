@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Function;
 
 /// Copies a snapshot to another host on behalf of an author. Each change on either host is audited,
 /// between the copy's intent and outcome lines.
@@ -89,7 +90,9 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
     checkWithinReach(job);
     var proposal = copier(job).rehearse(job.request());
     recorder.note(
-        intent(job), AuditResult.DRY_RUN, "%s: %s".formatted(job.title(), words(proposal)));
+        intent(job.from(), job.request().snapshot()),
+        AuditResult.DRY_RUN,
+        "%s: %s".formatted(job.title(), words(proposal)));
     return proposal;
   }
 
@@ -123,46 +126,70 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   /// @throws StorageFailure if it cannot be, with what to do; the next attempt goes on from there
   /// @throws IOException if it cannot be recorded
   public Copied copy(Job job, Progress progress) throws StorageFailure, IOException {
-    var intent = intent(job);
-    var open = recorder.beginRead(intent, "copy-" + job.request().snapshot(), job.title());
+    return recorded(
+        job.from(),
+        job.request().snapshot(),
+        job.title(),
+        () -> {
+          checkWithinReach(job);
+          return copier(job).copy(job.request(), progress);
+        },
+        copied -> "%s %s".formatted(job.name(), words(job, copied)));
+  }
+
+  /// The transfer of a snapshot.
+  @FunctionalInterface
+  public interface Work<T> {
+    T run() throws StorageFailure;
+  }
+
+  /// Runs a transfer between the record's intent and outcome lines.
+  ///
+  /// @param snapshot its uuid
+  /// @param title what goes where
+  /// @param outcome says what was done
+  public <T> T recorded(
+      HostSetup host, String snapshot, String title, Work<T> work, Function<T, String> outcome)
+      throws StorageFailure, IOException {
+    var open = recorder.beginRead(intent(host, snapshot), "copy-" + snapshot, title);
     try {
-      checkWithinReach(job);
-      var copied = copier(job).copy(job.request(), progress);
-      recorder.endRead(open, AuditResult.DONE, "%s %s".formatted(job.name(), words(job, copied)));
-      return copied;
+      var done = work.run();
+      recorder.endRead(open, AuditResult.DONE, outcome.apply(done));
+      return done;
     } catch (StorageFailure failure) {
       var result = ActionResult.notBegun(failure).auditResult();
-      recorder.endRead(open, result, "%s: %s".formatted(job.title(), failure.getMessage()));
+      recorder.endRead(open, result, "%s: %s".formatted(title, failure.getMessage()));
       throw failure;
     } catch (RuntimeException bug) {
-      recorder.endRead(open, AuditResult.FAILED, "%s: %s".formatted(job.title(), bug));
+      recorder.endRead(open, AuditResult.FAILED, "%s: %s".formatted(title, bug));
       throw bug;
     }
   }
 
-  private Intent intent(Job job) {
-    return new Intent(
-        author.actor(),
-        author.source(),
-        VERB,
-        job.from().name(),
-        List.of(job.request().snapshot()));
+  /// Makes changes in the author's name.
+  public SnapshotCopier.Applier applier() {
+    return (system, change) -> changes.change(system, author, change);
+  }
+
+  private Intent intent(HostSetup host, String snapshot) {
+    return new Intent(author.actor(), author.source(), VERB, host.name(), List.of(snapshot));
   }
 
   private SnapshotCopier copier(Job job) {
-    return new SnapshotCopier(
-        job.from().system(),
-        job.to().host().system(),
-        (system, change) -> changes.change(system, author, change));
+    return new SnapshotCopier(job.from().system(), job.to().host().system(), applier());
   }
 
   private static void checkWithinReach(Job job) throws Refused {
-    for (var host : List.of(job.from(), job.to().host())) {
-      if (host.throughHelper()) {
-        throw new Refused(
-            "what the volumes of %s hold is out of reach: this process is not root, and root's helper does not hand it out; run it as root, or reach the host by ssh"
-                .formatted(host.name()));
-      }
+    checkWithinReach(job.from());
+    checkWithinReach(job.to().host());
+  }
+
+  /// Refuses a host whose volumes this process cannot read.
+  public static void checkWithinReach(HostSetup host) throws Refused {
+    if (host.throughHelper()) {
+      throw new Refused(
+          "what the volumes of %s hold is out of reach: this process is not root, and root's helper does not hand it out; run it as root, or reach the host by ssh"
+              .formatted(host.name()));
     }
   }
 }

@@ -1,0 +1,136 @@
+package io.lumeo.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Tool;
+import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.Volumes;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The commands copy snapshots of a real pool to the S3 of a real gateway, over TLS, and back.
+@Nightly
+@Tag("buckets")
+@Tag("copies")
+@Tag("s3")
+class CopiesInABucketTest {
+  private static final int BLOCK = 64 << 10;
+  private static final int MIB = 1 << 20;
+  private static final String URL = "s3://backups/host+1";
+
+  private final Map<String, String> variables = new HashMap<>();
+  private final Random random = new Random(1);
+
+  @TempDir Path folder;
+
+  @Test
+  void aSnapshotGoesThereAndComesBack() throws IOException {
+    try (var cluster = S3Cluster.start(folder)) {
+      var about = Files.writeString(folder.resolve("about"), "makes the bucket");
+      cluster.lumeo("client upload " + about + " backups/").expectSuccess();
+      var key = cluster.key("host1 --for backups/host+1/");
+      variables.put("LUMEO_DIR", folder.resolve("home").toString());
+      variables.put("AWS_ENDPOINT_URL", cluster.https());
+      variables.put("AWS_ACCESS_KEY_ID", key.id());
+      variables.put("AWS_SECRET_ACCESS_KEY", "wrong");
+      ok("pool create --data-size 64M --dir " + folder.resolve("home"));
+      ok("volume create v " + (9 * MIB + 4096));
+
+      assertThat(lumeo("bucket list " + URL).stderr()).contains("AWS_CA_BUNDLE");
+      variables.put("AWS_CA_BUNDLE", cluster.certificate().toString());
+      assertThat(lumeo("volume copy v " + URL).stderr()).contains("check AWS_SECRET_ACCESS_KEY");
+      assertThat(ok("snapshot list")).doesNotContain("v-2");
+      variables.put("AWS_SECRET_ACCESS_KEY", key.secret());
+      assertThat(lumeo("bucket list s3://backups/host2").stderr()).contains("use a key that may");
+
+      copyTwo();
+      bringBack();
+      deleteAll();
+    }
+  }
+
+  /// The first has a whole slot, a block of zeroes and a short last block; the second has grown.
+  private void copyTwo() throws IOException {
+    write(0, noise(4 * MIB + BLOCK));
+    write(5 * MIB, new byte[BLOCK]);
+    write(9 * MIB, noise(4096));
+    ok("snapshot create v monday");
+    assertThat(lumeo("snapshot copy v@monday " + URL + " -n").stdout()).contains("would read 4.1");
+    assertThat(ok("snapshot copy v@monday " + URL)).contains("as v@monday", URL + ":");
+
+    ok("volume resize v 13M");
+    write(4 * MIB, new byte[BLOCK]);
+    write(12 * MIB, noise(BLOCK));
+    assertThat(ok("volume copy v " + URL + " --as tuesday")).contains("256 KiB read, 128 KiB sent");
+    assertThat(ok("bucket list " + URL)).containsSubsequence("v@monday", "v@tuesday");
+    assertThat(lumeo("snapshot list " + URL).stderr()).contains("'lumeo bucket list " + URL);
+  }
+
+  private void bringBack() throws IOException {
+    var back = folder.resolve("back");
+    assertThat(ok("snapshot copy " + URL + ":v@monday " + folder.resolve("home")))
+        .contains("already");
+    assertThat(lumeo("snapshot copy " + URL + ":v@monday " + back + " -n").stdout())
+        .contains("would");
+    assertThat(back).doesNotExist();
+    ok("pool create --data-size 64M --dir " + back);
+    ok("snapshot copy " + URL + ":v@monday " + back);
+    ok("snapshot copy " + URL + ":v@latest " + back);
+    assertThat(Arrays.mismatch(content("back", "monday"), content("home", "monday"))).isEqualTo(-1);
+    assertThat(Arrays.mismatch(content("back", "tuesday"), content("home", "v"))).isEqualTo(-1);
+  }
+
+  private void deleteAll() {
+    assertThat(lumeo("bucket delete " + URL + " v@monday").expectExit(2).stderr())
+        .contains("--yes");
+    assertThat(lumeo("bucket prune " + URL).expectExit(2).stderr()).contains("--yes");
+    assertThat(lumeo("bucket delete " + URL + " v@monday -n").stdout()).contains("would delete");
+    assertThat(ok("bucket delete " + URL + " v@monday --yes")).contains("68.14 KiB freed");
+    assertThat(ok("bucket verify " + URL + " v@tuesday")).contains("is whole");
+    ok("bucket delete " + URL + " v@tuesday --yes");
+    assertThat(ok("bucket prune " + URL + " --yes")).contains("0 B freed");
+    assertThat(ok("bucket list " + URL)).doesNotContain("v@");
+  }
+
+  private Tool.Result lumeo(String line) {
+    return WholeCommand.runWith(variables, (Object[]) line.split(" ", -1));
+  }
+
+  private String ok(String line) {
+    return lumeo(line).expectSuccess().stdout();
+  }
+
+  private byte[] noise(int length) {
+    var bytes = new byte[length];
+    random.nextBytes(bytes);
+    return bytes;
+  }
+
+  private void write(long offset, byte[] bytes) throws IOException {
+    try (var volumes = Volumes.open(PoolFiles.in(folder.resolve("home")), null);
+        var device = volumes.open("v")) {
+      device.write(offset, MemorySegment.ofArray(bytes));
+      device.flush();
+    }
+  }
+
+  private byte[] content(String pool, String name) throws IOException {
+    try (var volumes = Volumes.open(PoolFiles.in(folder.resolve(pool)), null);
+        var device = volumes.open(name)) {
+      var bytes = new byte[(int) device.sizeBytes()];
+      device.read(0, MemorySegment.ofArray(bytes));
+      return bytes;
+    }
+  }
+}
