@@ -60,6 +60,16 @@ class PackagingTest {
     checkExposure(unit, 16);
   }
 
+  /// Only the plain units are booted by a test.
+  @ParameterizedTest
+  @ValueSource(strings = {"master", "datanode", "gateway"})
+  void aTemplateDiffersFromItsUnitOnlyInTheNameOfTheNode(String role) throws IOException {
+    var template = Files.readString(UNITS.resolve("lumeofs-%s@.service".formatted(role)));
+
+    assertThat(UNITS.resolve("lumeofs-%s.service".formatted(role)))
+        .hasContent(template.replace(" %i\n", "\n").replace("/%i.yaml", "/" + role + ".yaml"));
+  }
+
   /// What is left is what LVM and its file systems need, as the unit says: 5.8 of 10 is the most.
   @Test
   void whatTheAgentCanDoWithoutIsTakenFromIt() throws IOException, InterruptedException {

@@ -19,6 +19,7 @@ final class ClusterBenchmark {
   /// How many count; one more before them warms up.
   private static final int ROUNDS = 3;
 
+  private static final double START_SECONDS = 10;
   private static final double REPAIR_SECONDS = 30;
   private static final double LEADER_PAUSE_MILLIS = 2_000;
 
@@ -114,6 +115,8 @@ final class ClusterBenchmark {
   /// The times that are promised whatever the peers do.
   private static Optional<Figure> promise(ClusterRow row, double value) {
     return switch (row) {
+      case START ->
+          Optional.of(new Figure(row.title, "once", value, " s", new Target.AtMost(START_SECONDS)));
       case REPAIR ->
           Optional.of(
               new Figure(row.title, "once", value, " s", new Target.AtMost(REPAIR_SECONDS)));

@@ -87,6 +87,7 @@ class FaultRoundsIT {
           }
           if (round % WHOLE_ROUNDS == 0 || round == ROUNDS) {
             checkWhole(cluster, clients);
+            System.out.printf("%d of %d rounds have passed%n", round, ROUNDS);
           }
         }
       }
