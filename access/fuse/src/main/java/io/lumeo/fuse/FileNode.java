@@ -124,6 +124,15 @@ final class FileNode extends Node {
     }
   }
 
+  /// Stores what anybody has written: `fsync` is about the file, and not about one descriptor.
+  synchronized void sync(OpenFile asker) throws IOException {
+    asker.requireSound();
+    var written = draft;
+    if (written != null) {
+      commit(written.writer);
+    }
+  }
+
   /// Drops what this writer has written since the last commit, and tells whether there was any.
   synchronized boolean abandon(OpenFile writer, Refusal why) {
     var written = draft;

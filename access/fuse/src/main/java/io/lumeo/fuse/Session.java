@@ -105,7 +105,7 @@ final class Session {
       case FLUSH -> done(() -> handle(openFiles, in.u64()).close(in.thread()));
       case FSYNC -> {
         var open = handle(openFiles, in.u64());
-        yield done(() -> open.node.commit(open));
+        yield done(() -> open.node.sync(open));
       }
       case RELEASE -> done(() -> release(in.u64()));
       case OPENDIR -> Replies.opened(add(openFolders, tree.list(in.node())), false);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// The paths of a cluster as files in folders: finds, makes, deletes and renames them. Thread-safe;
 /// the kernel has checked permissions and kinds, and changes one folder in one request at a time.
@@ -102,8 +103,8 @@ final class Tree {
   void delete(long parent, String name) throws IOException {
     var path = path(parent, name);
     keep(parent);
-    files.delete(path, Precondition.NONE);
-    unlink(path);
+    replacing(nodes.at(path), () -> files.delete(path, Precondition.NONE));
+    nodes.unlink(path);
   }
 
   void deleteFolder(long parent, String name) throws IOException {
@@ -129,13 +130,11 @@ final class Tree {
       keep(parent);
     }
     var replaced = nodes.at(to);
+    var ifSo = replace ? Precondition.NONE : new Precondition.Absent();
     try {
-      file.move(to, replace ? Precondition.NONE : new Precondition.Absent());
+      replacing(file.equals(replaced) ? null : replaced, () -> file.move(to, ifSo));
     } catch (ClusterException e) {
       throw e.code() == Code.STALE ? new Refusal(Errno.EEXIST) : e;
-    }
-    if (replaced instanceof FileNode old && !old.equals(file)) {
-      old.unlink();
     }
     nodes.moved(file, from);
   }
@@ -166,11 +165,20 @@ final class Tree {
     }
   }
 
-  private void unlink(String path) {
-    if (nodes.at(path) instanceof FileNode file) {
-      file.unlink();
+  private interface Change {
+    void make() throws IOException;
+  }
+
+  /// Takes a node's path from it. Its writer must not commit meanwhile, which would undo that.
+  private static void replacing(@Nullable Node old, Change change) throws IOException {
+    if (old instanceof FileNode file) {
+      synchronized (file) {
+        change.make();
+        file.unlink();
+      }
+    } else {
+      change.make();
     }
-    nodes.unlink(path);
   }
 
   private List<FileVersion> firstIn(String prefix, int count) throws IOException {

@@ -139,6 +139,15 @@ class SessionTest {
   }
 
   @Test
+  void fsyncThroughAnotherDescriptorStoresTheFileToo() throws IOException {
+    kernel.write(kernel.create("f", 0), 0, "a");
+
+    kernel.send(FSYNC, kernel.open("f", O_WRONLY));
+
+    assertThat(files.all()).isEqualTo(Map.of("f", "a"));
+  }
+
+  @Test
   void anExclusiveFileDoesNotReplaceThatOfAQuickerMachine() throws IOException {
     var file = kernel.create("f", O_EXCL);
     files.put("f", "theirs");

@@ -48,12 +48,15 @@ public final class SnapshotDownload {
     this.pool = pool;
     room = new TargetSpace(target, pool);
     var uuid = copy.manifest().snapshotUuid();
+    var index = copy.manifest().index();
     present =
         inventory.volumes().stream()
             .filter(one -> one.pool().equals(pool.uuid()) && !OwnTags.isInTrash(one.tags()))
             .filter(one -> one.sizeBytes() >= copy.manifest().sizeBytes())
             .filter(one ->
                 one.uuid().equals(uuid) || OwnTags.copiedIn(one.tags()).equals(Optional.of(uuid)))
+            // Anybody who can write to the bucket can give a copy the uuid of another.
+            .filter(one -> OwnTags.contentIn(one.tags()).orElse(index).equals(index))
             .toList();
   }
 
@@ -126,7 +129,9 @@ public final class SnapshotDownload {
         manifest.snapshotUuid(),
         manifest.volumeUuid(),
         manifest.takenAt(),
-        new TreeSet<>(List.of(OwnTags.copiedFrom("s3", manifest.volume()))));
+        new TreeSet<>(
+            List.of(
+                OwnTags.copiedFrom("s3", manifest.volume()), OwnTags.content(manifest.index()))));
   }
 
   private List<Chunk> missing(String volume, List<Chunk> batch) throws StorageFailure {

@@ -103,6 +103,31 @@ class BucketTest {
   }
 
   @Test
+  void aForgedCopyThatWasRestoredDoesNotPassForTheTrueOne() throws StorageFailure {
+    write(0);
+    var monday = snapshot("monday");
+    var copy = upload(monday).copy();
+    write(SLOT);
+    var other = upload(snapshot("tuesday")).copy().manifest();
+    var forged =
+        new Manifest(
+            other.format(),
+            other.volume(),
+            other.volumeUuid(),
+            "monday",
+            monday.uuid(),
+            other.takenAt(),
+            other.sizeBytes(),
+            other.dataBytes(),
+            other.chunks(),
+            other.index());
+    var there = system("there");
+    downloadOf(bucket.putManifest(forged), there).copy("forged", APPLIER, NONE);
+
+    assertThat(here.holdsSame(monday.uuid(), there, download(copy, there).volume())).isTrue();
+  }
+
+  @Test
   void whatDoesNotFitOrIsStoppedIsNotBegun() throws StorageFailure {
     write(0, SLOT);
     var monday = snapshot("monday");

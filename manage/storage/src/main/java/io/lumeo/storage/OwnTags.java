@@ -31,6 +31,7 @@ public final class OwnTags {
   private static final String NOTHING = "nothing";
   private static final String COPY = "lumeo.copy=";
   private static final String FROM = "lumeo.from=";
+  private static final String CONTENT = "lumeo.content=";
   private static final String RUN = "lumeo.run=";
   private static final String ORIGIN = "lumeo.origin=";
   private static final String CREATED = "lumeo.created=";
@@ -139,6 +140,16 @@ public final class OwnTags {
   /// The volume of another system that a copy is of: `alpha:vg0/home`.
   public static Optional<String> copiedFromIn(Collection<String> tags) {
     return valueOf(FROM, tags);
+  }
+
+  /// The tag of a copy whose source names its content by a sum.
+  public static String content(String sum) {
+    return CONTENT + sum;
+  }
+
+  /// The sum in the tag of [#content].
+  public static Optional<String> contentIn(Collection<String> tags) {
+    return valueOf(CONTENT, tags);
   }
 
   /// Whether a policy makes or made it.

@@ -165,6 +165,20 @@ class GatewayTest {
     assertThat(story.extent(0).generation()).isEqualTo(generation);
   }
 
+  @SeededTest(seeds = 1)
+  void theSlowerOfTheLastTwoReplicasStays(Random random) throws Exception {
+    var story = new Scenario(random, THREE_DATANODES, 1, thin(2));
+    var slow = story.holder();
+    delayWrites(story.cluster, to -> to.equals(slow) ? 0.3 : 0);
+    long generation = story.extent(0).generation();
+
+    for (int write = 0; write < 40; write++) {
+      story.cluster.await(story.startWrite(0, write));
+    }
+
+    assertThat(story.extent(0).generation()).isEqualTo(generation);
+  }
+
   @SeededTest(seeds = 3)
   void onePauseUnderManyWritesStrikesNobody(Random random) throws Exception {
     var story = new Scenario(random, THREE_DATANODES, 4, thin(3));

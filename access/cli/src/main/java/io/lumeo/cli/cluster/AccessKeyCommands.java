@@ -7,7 +7,6 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.cluster.driver.ClusterAdministration;
-import io.lumeo.s3.AccessKey;
 import io.lumeo.s3.AccessKeys;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
@@ -36,7 +35,7 @@ public final class AccessKeyCommands {
           Column.text("EXPIRES", Listed::expiresAt),
           Column.text("SUSPENDED", key -> key.suspended() ? "yes" : "no"));
 
-  /// An [AccessKey], and whether a restore has suspended it.
+  /// An access key, and whether a restore has suspended it.
   record Listed(
       String name,
       String id,

@@ -382,10 +382,14 @@ final class WriteSession {
     return link.failure != null && link.failure.code() == Code.DAMAGED;
   }
 
+  /// Speed is never bought with the last redundancy.
   private List<Link> stragglers() {
     var waits = links.stream().map(link -> link.channel.takeWaits()).toList();
+    if (nodes(link -> link.failure == null).size() < 3) {
+      return List.of();
+    }
     var found = new ArrayList<Link>();
-    for (int i = 0; i < links.size() && links.size() > 1; i++) {
+    for (int i = 0; i < links.size(); i++) {
       var others = new ArrayList<>(waits);
       var own = others.remove(i);
       long othersNanos = others.stream().mapToLong(Waits::nanos).max().orElseThrow();
