@@ -32,6 +32,10 @@ import java.util.function.Function;
 /// restarts them. They are called `master-1`, `datanode-1`, `gateway-1` and so on. Closing kills
 /// them all. Thread-safe.
 final class ProcessCluster implements AutoCloseable {
+  /// The nightly suites move much data, and TLS is slow without the second compiler.
+  private static final String OPTIONS =
+      Boolean.getBoolean("nightly") ? "-ea" : Launcher.SHORT_LIVED;
+
   private static final int LOG_LINES = 40;
 
   private final LocalCluster layout;
@@ -90,7 +94,7 @@ final class ProcessCluster implements AutoCloseable {
     var process =
         Tool.of(command)
             .with("JAVA_HOME", System.getProperty("java.home"))
-            .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
+            .with(Launcher.OPTIONS_VARIABLE, OPTIONS)
             .start(layout.arguments(layout.node(node)).toArray());
     assertThat(running.put(node, process)).as("the earlier process of " + node).isNull();
   }
