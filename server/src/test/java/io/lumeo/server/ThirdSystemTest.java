@@ -154,6 +154,19 @@ class ThirdSystemTest {
   }
 
   @Test
+  void aVolumeMovesToAnotherShelf() {
+    lumeo("migration start rack:books rack:lower");
+    var old = books();
+    rack().overwrite(old, new Extent(0, MIB));
+
+    assertThat(lumeo("migration finish rack:books"))
+        .contains("is now rack:lower/books, at iscsi://rack.example/", "1 MiB carried");
+
+    var moved = rack().contents().volume("lower/books").orElseThrow();
+    assertThat(rack().holdsSame(moved.uuid(), rack(), old)).isTrue();
+  }
+
+  @Test
   void restCopiesASnapshotOnlyForAnAdministrator() throws Exception {
     serve("  - {name: own, kind: pool, folder: %s/pool}\n".formatted(folder));
     rack().overwrite(books(), new Extent(0, MIB));

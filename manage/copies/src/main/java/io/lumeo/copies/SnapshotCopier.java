@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// Copies snapshots incrementally from one storage system to another, which may be of another kind.
 ///
@@ -101,13 +102,17 @@ public final class SnapshotCopier {
     for (var begun : same) {
       var began = OwnTags.arrivingOnIn(begun.tags());
       var base =
-          began.flatMap(here::volume).filter(Volume::readOnly).map(was -> new Base(was, begun));
+          began
+              .flatMap(id -> withContentOf(id, here))
+              .filter(Volume::readOnly)
+              .map(was -> new Base(was, begun));
       if (began.isEmpty() || base.isPresent()) {
         return new CopyProposal(
             snapshot, Optional.empty(), Optional.of(begun), base, delta(uuid, base));
       }
     }
-    var base = base(snapshot, here, copies);
+    var base =
+        base(snapshot, Stream.concat(copied(here, copies), moved(snapshot, pool, here, there)));
     return new CopyProposal(snapshot, Optional.empty(), Optional.empty(), base, delta(uuid, base));
   }
 
@@ -161,21 +166,47 @@ public final class SnapshotCopier {
             .formatted(Words.printable(uuid), system.name()));
   }
 
-  /// The common snapshot closest in time. Larger ones are skipped: the volume may have shrunk, and
-  /// the copy would stay too large.
-  private static Optional<Base> base(Volume snapshot, Inventory here, List<Volume> copies) {
-    var takenAt = takenAt(snapshot);
+  /// The snapshot with this uuid, or one that is the same as that of another system.
+  private static Optional<Volume> withContentOf(String uuid, Inventory here) {
+    return here.volume(uuid)
+        .or(() ->
+            here.volumes().stream()
+                .filter(one -> one.tags().contains(OwnTags.sameAs(uuid)))
+                .findFirst());
+  }
+
+  /// The snapshots that have one of these copies.
+  private static Stream<Base> copied(Inventory here, List<Volume> copies) {
     return copies.stream()
         .filter(copy -> !OwnTags.isArriving(copy.tags()))
         .flatMap(copy ->
             OwnTags.copiedIn(copy.tags())
                 .flatMap(here::volume)
-                .filter(was ->
-                    was.readOnly()
-                        && was.pool().equals(snapshot.pool())
-                        && was.sizeBytes() <= snapshot.sizeBytes())
                 .map(was -> new Base(was, copy))
-                .stream())
+                .stream());
+  }
+
+  /// What both sides keep of the moment at which the volume moved away from that pool.
+  private static Stream<Base> moved(Volume snapshot, String pool, Inventory here, Inventory there) {
+    return here.snapshotsOf(originOf(snapshot)).stream()
+        .flatMap(first ->
+            OwnTags.sameAsIn(first.tags())
+                .flatMap(there::volume)
+                .filter(last -> last.isSnapshot() && last.readOnly() && last.pool().equals(pool))
+                .filter(last -> !OwnTags.isInTrash(last.tags()))
+                .map(last -> new Base(first, last))
+                .stream());
+  }
+
+  /// The common snapshot closest in time. Larger ones are skipped: the volume may have shrunk, and
+  /// the copy would stay too large.
+  private static Optional<Base> base(Volume snapshot, Stream<Base> common) {
+    var takenAt = takenAt(snapshot);
+    return common
+        .filter(base ->
+            base.snapshot().readOnly()
+                && base.snapshot().pool().equals(snapshot.pool())
+                && base.snapshot().sizeBytes() <= snapshot.sizeBytes())
         .min(
             Comparator.comparing(
                 base -> Duration.between(takenAt(base.snapshot()), takenAt).abs()));

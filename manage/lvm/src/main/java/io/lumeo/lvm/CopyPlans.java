@@ -56,7 +56,7 @@ record CopyPlans(PlanContext context, PlanBuilder builder) {
     Guards.visible(base);
     Guards.settled(base);
     var copied = OwnTags.copiedIn(base.tags());
-    if (copied.isEmpty()
+    if (!(base.isThinSnapshot() && base.readOnly())
         || OwnTags.isArriving(base.tags())
         || !base.poolUuid().equals(change.pool())) {
       throw new Refused(
@@ -73,7 +73,7 @@ record CopyPlans(PlanContext context, PlanBuilder builder) {
                 change.name(),
                 true,
                 false,
-                tagsOf(change, copied.get())))
+                tagsOf(change, copied.orElse(uuid))))
         .expect("a thin volume %s that begins as %s", context.in(change.name()), base.fullName())
         .build();
   }

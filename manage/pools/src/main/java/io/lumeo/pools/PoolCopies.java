@@ -48,7 +48,7 @@ record PoolCopies(PoolState state, PoolDrafting draft) {
   private PoolDrafting onBase(BeginCopy change, Volume base) throws StorageFailure {
     PoolGuards.clockGoesOn(state.pool(), 1);
     var copied = OwnTags.copiedIn(base.tags());
-    if (copied.isEmpty() || OwnTags.isArriving(base.tags())) {
+    if (!base.isSnapshot() || OwnTags.isArriving(base.tags())) {
       throw new Refused(
           "'%s' is no whole copy of a snapshot, so nothing can be built on it"
               .formatted(base.name()));
@@ -56,7 +56,7 @@ record PoolCopies(PoolState state, PoolDrafting draft) {
     var name = change.name();
     return draft
         .touching(base)
-        .cloneOf(base, name, tags(change, copied.get()), null)
+        .cloneOf(base, name, tags(change, copied.orElse(state.uuid(base))), null)
         .expect("a volume '%s' that begins as '%s', which a copy is written to", name, base.name());
   }
 

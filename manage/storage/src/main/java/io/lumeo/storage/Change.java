@@ -142,7 +142,8 @@ public sealed interface Change {
   ///
   /// @param pool the uuid of the thin pool, or of the pool of Lumeo's own, that is to hold it
   /// @param sizeBytes how large it is without a base; with one it is as large as that
-  /// @param base the uuid of an earlier copy whose content it begins with, or null for none
+  /// @param base the uuid of an earlier copy, or of another read-only snapshot, whose content it
+  ///   begins with; null for none
   /// @param snapshot the uuid of the snapshot that is copied
   /// @param origin the uuid of the volume that is a snapshot of
   /// @param createdAt when the snapshot was taken

@@ -30,6 +30,7 @@ public final class OwnTags {
   private static final String ARRIVING = "lumeo.arriving=";
   private static final String NOTHING = "nothing";
   private static final String COPY = "lumeo.copy=";
+  private static final String SAME_AS = "lumeo.same-as=";
   private static final String FROM = "lumeo.from=";
   private static final String CONTENT = "lumeo.content=";
   private static final String RUN = "lumeo.run=";
@@ -61,9 +62,20 @@ public final class OwnTags {
 
   /// An incomplete copy, with the snapshot that it is based on.
   ///
-  /// @param base the base's uuid on the source, or null if the copy began empty
+  /// @param base the base's uuid on the source, its own if it is no copy, or null if the copy began
+  ///   empty
   public static String arriving(@Nullable String base) {
     return ARRIVING + (base == null ? NOTHING : base);
+  }
+
+  /// No copy, but with the content of that snapshot of another system: its volume came from there.
+  public static String sameAs(String snapshotUuid) {
+    return SAME_AS + snapshotUuid;
+  }
+
+  /// The uuid in the tag of [#sameAs].
+  public static Optional<String> sameAsIn(Collection<String> tags) {
+    return valueOf(SAME_AS, tags);
   }
 
   /// The creation time, to the second, of the snapshot that this one copies or replaces.
@@ -172,7 +184,7 @@ public final class OwnTags {
     return valueOf(ARRIVING, tags).isPresent();
   }
 
-  /// The source uuid of an incomplete copy's base; empty if it began empty, or is complete.
+  /// The uuid in the tag of [#arriving]; empty if it began empty, or is complete.
   public static Optional<String> arrivingOnIn(Collection<String> tags) {
     return valueOf(ARRIVING, tags).filter(base -> !base.equals(NOTHING));
   }

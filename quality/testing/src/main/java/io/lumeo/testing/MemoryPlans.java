@@ -14,6 +14,7 @@ import io.lumeo.storage.VolumeOption;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -290,7 +291,11 @@ final class MemoryPlans {
     var tags = new TreeSet<>(change.tags());
     tags.add(MemoryStore.MANAGED);
     tags.add(COPY + change.snapshot());
-    tags.add(ARRIVING + (base == null ? "nothing" : tagged(base, COPY)));
+    tags.add(
+        ARRIVING
+            + (base == null
+                ? "nothing"
+                : Objects.requireNonNullElse(tagged(base, COPY), base.uuid)));
     return Draft.of(
         pool.group,
         "begin the copy " + change.name(),

@@ -91,6 +91,10 @@ public final class AllCommands {
             "Takes a snapshot of a volume and copies it to a folder, a machine or S3.",
             () -> new SnapshotCopy(session)),
         new Entry(
+            "migration",
+            "Move a volume to another pool or system while it is in use.",
+            () -> new MigrationCommands(session)),
+        new Entry(
             "bucket",
             "List, verify and delete the copies of snapshots in an S3 bucket.",
             () -> new BucketCommands(session)),

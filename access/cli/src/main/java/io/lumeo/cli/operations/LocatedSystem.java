@@ -102,17 +102,26 @@ public record LocatedSystem(
 
   /// Protects what is mounted, and keeps new volumes within the owner's limits.
   AdmissionCheck guards(Configured configured) {
+    return guards(environment, configured);
+  }
+
+  /// The same for a system that no address has named.
+  static AdmissionCheck guards(ProcessEnvironment environment, Configured configured) {
     var configuration = configured.configuration();
     return MountGuard.of(
         configured.setup().settings().location().directory(),
         (system, change) ->
             configuration.isPresent() && OverProvisioningGuard.concern(change)
-                ? checkLimits(configuration.get(), system, change)
+                ? checkLimits(environment, configuration.get(), system, change)
                 : new AdmissionCheck.Open());
   }
 
-  private AdmissionCheck.Verdict checkLimits(
-      Configuration configuration, StorageSystem system, Change change) throws StorageFailure {
+  private static AdmissionCheck.Verdict checkLimits(
+      ProcessEnvironment environment,
+      Configuration configuration,
+      StorageSystem system,
+      Change change)
+      throws StorageFailure {
     try (var samples = environment.stateOf(configuration, "samples").orElse(null)) {
       return new OverProvisioningGuard(configuration, Optional.ofNullable(samples))
           .judge(system.inventory(), change, environment.time().instant());

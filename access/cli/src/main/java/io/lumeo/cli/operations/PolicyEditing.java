@@ -6,6 +6,7 @@ import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.PolicyChange;
 import io.lumeo.configuration.PolicyEditor;
@@ -94,29 +95,47 @@ record PolicyEditing(OperationsSession session, EditOptions options) {
     var systems = new ArrayList<Inventory>();
     ConfigurationFile first = null;
     for (var address : volumes) {
-      var named = namedFile(address.system());
-      var directory = Address.folderOf(address.system()).or(options::directory);
-      var file = ConfigurationFile.chosen(named, directory, session.environment());
+      var file = fileOf(address.system());
       if (first != null && !absolute(first).equals(absolute(file))) {
         throw new StorageException.InvalidArgument(
             "%s belongs to another configuration than %s; give it a policy of its own"
                 .formatted(address.quoted(), volumes.getFirst().quoted()));
       }
       first = file;
-      var configuration = file.read();
-      var pool = ConfigurationFile.chosenPool(named, directory, session.environment());
-      var host = host(address.system(), pool, configuration);
-      var setup =
-          new ConfiguredHosts(session.environment()).setup(host, configuration.state(), false);
-      var name =
-          address.system().isEmpty()
-              ? pool.map(Address::systemOf).orElse(host.name())
-              : address.system();
-      var names = new NameResolver(setup.system().outline(), address.system(), name);
+      var names = names(address.system(), file.read());
       selectors.add(PolicyEditor.selector(names, address.path()));
       systems.add(names.inventory());
     }
     return new Selection(first == null ? session.file(options) : first, selectors, systems);
+  }
+
+  /// The configuration that has the SYSTEM of an address.
+  ConfigurationFile fileOf(String system) throws IOException {
+    return ConfigurationFile.chosen(namedFile(system), directory(system), session.environment());
+  }
+
+  /// Its host there.
+  HostSettings hostOf(String system, Configuration configuration) throws IOException {
+    return host(system, pool(system), configuration);
+  }
+
+  /// What that host holds.
+  NameResolver names(String system, Configuration configuration)
+      throws StorageFailure, IOException {
+    var host = hostOf(system, configuration);
+    var setup =
+        new ConfiguredHosts(session.environment()).setup(host, configuration.state(), false);
+    var name = system.isEmpty() ? pool(system).map(Address::systemOf).orElse(host.name()) : system;
+    return new NameResolver(setup.system().outline(), system, name);
+  }
+
+  private Optional<Path> pool(String system) throws IOException {
+    return ConfigurationFile.chosenPool(
+        namedFile(system), directory(system), session.environment());
+  }
+
+  private Optional<Path> directory(String system) {
+    return Address.folderOf(system).or(options::directory);
   }
 
   private static Path absolute(ConfigurationFile file) {
@@ -161,7 +180,7 @@ record PolicyEditing(OperationsSession session, EditOptions options) {
     return candidates.getFirst();
   }
 
-  private static PolicyEditor editor(ConfigurationFile file) throws IOException {
+  static PolicyEditor editor(ConfigurationFile file) throws IOException {
     var sources = file.sources();
     return new PolicyEditor(sources, file.parse(sources));
   }
@@ -174,13 +193,21 @@ record PolicyEditing(OperationsSession session, EditOptions options) {
     if (options.dryRun) {
       return session.printer(options).would(what);
     }
-    var version =
-        new ConfigurationActivation(session.environment(), file.written())
-            .replace(editor.sources(), sources, options.reason.isEmpty() ? what : options.reason);
+    var version = activate(file, editor, sources, what);
     session
         .printer(options)
         .done(sentence(verb, id, configuration), new Changed(id, version.number()));
     return ExitCode.OK.code();
+  }
+
+  /// Puts the files in force that `editor` has made.
+  ///
+  /// @param what the reason, if the options give none
+  ConfigurationHistory.Version activate(
+      ConfigurationFile file, PolicyEditor editor, List<SourceText> sources, String what)
+      throws IOException {
+    return new ConfigurationActivation(session.environment(), file.written())
+        .replace(editor.sources(), sources, options.reason.isEmpty() ? what : options.reason);
   }
 
   private String sentence(String verb, String id, Configuration configuration)

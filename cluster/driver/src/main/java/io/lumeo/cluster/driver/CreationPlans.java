@@ -105,12 +105,12 @@ record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
     }
     var base = volumes.get(change.base());
     var copied = OwnTags.copiedIn(base.tags());
-    if (copied.isEmpty() || OwnTags.isArriving(base.tags())) {
+    if (!base.snapshot() || OwnTags.isArriving(base.tags())) {
       throw new StorageFailure.Refused(
           "'%s' is no whole copy of a snapshot, so nothing can be built on it"
               .formatted(base.name()));
     }
-    tags.add(OwnTags.arriving(copied.get()));
+    tags.add(OwnTags.arriving(copied.orElse(base.uuid())));
     return share(base, change.name(), false, tags)
         .expect(
             "a volume '%s' that begins as '%s', which a copy is written to",

@@ -67,13 +67,18 @@ public final class Workplace implements AutoCloseable {
 
   /// What a configuration with these sections says; hosts and the rest are added.
   public static Configuration configuration(String sections) {
+    return configuration(Path.of("/var/lib/lumeo"), sections);
+  }
+
+  private static Configuration configuration(Path state, String sections) {
     var text =
         """
-        state: /var/lib/lumeo
+        state: %s
         hosts:
           - name: host
             kind: lvm
         """
+                .formatted(state)
             + sections;
     return read(text);
   }
@@ -89,7 +94,7 @@ public final class Workplace implements AutoCloseable {
 
   /// Puts other sections in force.
   public Configuration configure(String sections) {
-    configuration = configuration(sections);
+    configuration = configuration(folder, sections);
     return configuration;
   }
 

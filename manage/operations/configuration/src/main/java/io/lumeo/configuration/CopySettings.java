@@ -26,8 +26,8 @@ public record CopySettings(
   private static final int LONGEST_ID = 63;
   private static final Scalar<String> THIN_POOL =
       Scalar.matching(
-          "a thin pool with its group, such as vg0/thin",
-          "^[A-Za-z0-9+_.][A-Za-z0-9+_.-]*/[A-Za-z0-9+_.][A-Za-z0-9+_.-]*$");
+          "a thin pool, such as vg0/thin",
+          "^[A-Za-z0-9+_.][A-Za-z0-9+_.-]*(/[A-Za-z0-9+_.][A-Za-z0-9+_.-]*)?$");
 
   /// Yields the unbound values, because the id and the checks depend on the policy.
   static final Section<Values> SECTION =

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -76,7 +77,8 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
       throws StorageFailure {
     var schedule = Objects.requireNonNull(wanted.schedule());
     for (var other : configuration.policies()) {
-      if (other.volumes().equals(wanted.volumes())
+      if (other.migration().isEmpty()
+          && other.volumes().equals(wanted.volumes())
           && other.timetable().schedule().equals(schedule)) {
         throw new StorageFailure.Refused(
             "policy '%s' takes these snapshots already; change that one".formatted(other.id()));
@@ -103,6 +105,32 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
     if (!retention.isEmpty()) {
       policy.put("retention", retention);
     }
+    return append(policy);
+  }
+
+  /// The files with the policy of a migration. It keeps few snapshots: only the last one counts.
+  ///
+  /// @param to the host that is to have the volume
+  /// @param pool the pool there; empty for its only one
+  public List<SourceText> addMigration(
+      String id, PolicyChange wanted, MigrationSettings migration, String to, Optional<String> pool)
+      throws StorageFailure {
+    var retention = new TreeMap<>(Map.of("last", 2, "daily", 0, "weekly", 0, "monthly", 0));
+    var copies = new LinkedHashMap<String, Object>();
+    copies.put("to", to);
+    pool.ifPresent(name -> copies.put("pool", name));
+    copies.put("retention", retention);
+    var policy = new LinkedHashMap<String, Object>();
+    policy.put("id", id);
+    policy.putAll(settings(wanted));
+    policy.put("retention", retention);
+    policy.put("copies", List.of(copies));
+    policy.put(
+        "migration", new TreeMap<>(Map.of("volume", migration.volume(), "name", migration.name())));
+    return append(policy);
+  }
+
+  private List<SourceText> append(Map<String, Object> policy) throws StorageFailure {
     var file = sources.stream().filter(source -> source.file().equals(FILE)).findFirst();
     if (file.isPresent()) {
       return with(new YamlEditor(file.get()).append(POLICIES, policy).source());
@@ -113,7 +141,14 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
 
   /// The files with other settings of a policy.
   public List<SourceText> change(String id, PolicyChange wanted) throws StorageFailure {
-    var retention = retention(wanted.keep(), wanted, configuration.policy(id).retention());
+    var policy = configuration.policy(id);
+    if (policy.migration().isPresent()
+        && !wanted.volumes().isEmpty()
+        && !wanted.volumes().equals(policy.volumes())) {
+      throw new StorageFailure.Refused(
+          "policy '%s' is a migration, and stays with its volume".formatted(id));
+    }
+    var retention = retention(wanted.keep(), wanted, policy.retention());
     var place = place(id);
     var file = place.file();
     for (var entry : settings(wanted).entrySet()) {

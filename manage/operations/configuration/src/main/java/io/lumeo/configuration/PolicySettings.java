@@ -30,6 +30,7 @@ public record PolicySettings(
     List<Hook> after,
     Optional<VerificationSettings> verification,
     List<CopySettings> copies,
+    Optional<MigrationSettings> migration,
     Optional<SecretSource> ping) {
   private static final Section<MinimumFree> MINIMUM_FREE =
       Section.of(
@@ -78,6 +79,10 @@ public record PolicySettings(
               VerificationSettings.SECTION,
               "how it is proven that snapshots can be read")
           .list("copies", CopySettings.SECTION, "other hosts that are to have the snapshots too")
+          .optional(
+              "migration",
+              MigrationSettings.SECTION,
+              "makes it a migration; written by 'lumeo migration start'")
           .secret(
               "ping",
               Scalars.SECRET_ADDRESS,
@@ -86,7 +91,8 @@ public record PolicySettings(
           .computed("overProvisioning", _ -> OverProvisioningSettings.standard())
           .computed("retention", PolicySettings::retentionOf)
           .computed("copies", CopySettings::of)
-          .checked(CopySettings::check);
+          .checked(CopySettings::check)
+          .checked(MigrationSettings::check);
 
   /// The derived policy of the copies on their host: it selects and creates nothing, but has its
   /// own retention and verification.
@@ -107,6 +113,7 @@ public record PolicySettings(
         List.of(),
         elsewhere.verification(),
         List.of(),
+        Optional.empty(),
         Optional.empty());
   }
 

@@ -59,12 +59,13 @@ class ConfigurationReaderTest {
     assertThat(mistakesOfCopies("{to: backups, pool: vg1/copies}"))
         .containsExactly(
             "10:14: policies[homes].copies[0].to: there is no host 'backups'; did you mean 'backup'?");
-    assertThat(mistakesOfCopies("{to: backup, pool: copies}"))
+    assertThat(mistakesOfCopies("{to: backup, pool: a/b/c}"))
         .singleElement()
         .asString()
         .startsWith("10:28: policies[homes].copies[0].pool: ")
-        .contains("is not a thin pool with its group, such as vg0/thin");
+        .contains("is not a thin pool, such as vg0/thin");
     assertThat(mistakesOfCopies("{to: backup}")).isEmpty();
+    assertThat(mistakesOfCopies("{to: backup, pool: copies}")).isEmpty();
     assertThat(mistakesOfCopies("{to: alpha, pool: vg0/thin}")).isEmpty();
     assertThat(
             Sample.mistakes(

@@ -33,6 +33,8 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   static CopyBacklog of(
       ResolvedPolicy policy, ResolvedPolicy copies, Inventory here, CopyTarget there, Instant now) {
     var present = present(there);
+    // A migration keeps few snapshots, and its first copy may outlast many.
+    var begun = policy.settings().migration().isPresent() ? begun(there) : Set.<String>of();
     var candidates = new HashMap<String, Volume>();
     var facts = new ArrayList<>(VolumeSelection.snapshots(there.inventory(), Set.of()));
     for (var snapshot : made(policy, here)) {
@@ -43,7 +45,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
           && created != null
           && !created.isAfter(now)) {
         candidates.put(snapshot.uuid(), snapshot);
-        facts.add(asCopy(seen, copies.id()));
+        facts.add(asCopy(seen, copies.id(), begun.contains(snapshot.uuid())));
       }
     }
     var missing = new TreeMap<String, List<Volume>>();
@@ -62,6 +64,14 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   /// The uuids of the snapshots that have a complete copy, whoever made it.
   private static Set<String> present(CopyTarget there) {
     return wholeCopies(there)
+        .flatMap(copy -> OwnTags.copiedIn(copy.tags()).stream())
+        .collect(Collectors.toSet());
+  }
+
+  /// The uuids of the snapshots that have half a copy.
+  static Set<String> begun(CopyTarget there) {
+    return there.inventory().volumes().stream()
+        .filter(copy -> copy.pool().equals(there.pool().uuid()) && OwnTags.isArriving(copy.tags()))
         .flatMap(copy -> OwnTags.copiedIn(copy.tags()).stream())
         .collect(Collectors.toSet());
   }
@@ -88,14 +98,16 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   }
 
   /// Holds and open handles of a snapshot do not apply to its copy.
-  private static SnapshotFacts asCopy(SnapshotFacts snapshot, String id) {
+  ///
+  /// @param isWanted whether it is to be kept whatever its age
+  private static SnapshotFacts asCopy(SnapshotFacts snapshot, String id, boolean isWanted) {
     return new SnapshotFacts(
         snapshot.uuid(),
         snapshot.name(),
         snapshot.volume(),
         snapshot.createdAt(),
         id,
-        new TreeSet<>(),
+        new TreeSet<>(isWanted ? Set.of(id) : Set.<String>of()),
         Set.of(),
         snapshot.classes());
   }

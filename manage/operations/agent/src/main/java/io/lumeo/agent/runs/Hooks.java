@@ -60,6 +60,12 @@ record Hooks(RunContext context, ResolvedPolicy policy, Instant scheduledAt) {
     return results.stream().filter(result -> !result.isGood()).findFirst();
   }
 
+  /// Runs the hook that stops the writer of a migration's volume.
+  ActionResult stop(Hook hook) throws IOException, InterruptedException {
+    var intent = context.intent(policy.actor(), "hook.stop", policy.id());
+    return run(hook, intent, announce(hook, intent));
+  }
+
   private PendingChange announce(Hook hook, Intent intent) throws IOException {
     return context.state().recorder().announce(intent, "hook " + hook.command().getFirst());
   }

@@ -50,6 +50,7 @@ public final class Replicator {
 
   private static final int ATTEMPTS_IN_A_ROW = 3;
   private static final Duration LONGEST_PAUSE = Duration.ofHours(1);
+  private static final Duration WHILE_BY_HAND = Duration.ofMinutes(1);
 
   private static final Instant NEVER = Instant.EPOCH;
 
@@ -192,7 +193,7 @@ public final class Replicator {
       var pause = attempts.pause(DESTINATION);
       if (!pause.isPositive()) {
         try {
-          var next = copyOldest(place());
+          var next = copyUnlessByHand();
           attempts.succeeded(DESTINATION);
           tell();
           return next;
@@ -202,6 +203,17 @@ public final class Replicator {
         }
       }
       return context.now().plus(attempts.pause(DESTINATION));
+    }
+
+    /// A person may be carrying or finishing a migration.
+    private Instant copyUnlessByHand() throws StorageFailure, IOException {
+      var migration = Migration.of(policy.settings());
+      if (migration.isEmpty()) {
+        return copyOldest(place());
+      }
+      try (var lock = migration.get().lockIfFree(context.configuration()).orElse(null)) {
+        return lock == null ? context.now().plus(WHILE_BY_HAND) : copyOldest(place());
+      }
     }
 
     private CopyTarget place() throws StorageFailure {
@@ -300,6 +312,7 @@ public final class Replicator {
     private boolean isAbandoned() {
       return context.isStopping()
           || context.configuration().policies().stream()
+              .filter(PolicySettings::enabled)
               .flatMap(any -> any.copies().stream())
               .noneMatch(any -> any.id().equals(copies.id()));
     }

@@ -1,0 +1,188 @@
+package io.lumeo.cli.operations;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.Volumes;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `lumeo migration`, between own pools and on a simulated LVM host.
+class MigrationCommandsTest {
+  private static final int MIB = 1 << 20;
+
+  @TempDir Path folder;
+
+  private final SimulatedHost host = HostFixture.example();
+  private HostFixture lumeo;
+
+  @BeforeEach
+  void configure() throws IOException {
+    lumeo = new HostFixture(folder, ScriptedCommands.answering(this::answer));
+    lumeo.now = Instant.now(); // a pool dates its snapshots by the machine's clock
+    var format = new Volumes.Format(64 << 10, 16L * MIB, 4L * MIB, PoolOptions.DEFAULT);
+    for (var pool : List.of("old", "new")) {
+      Volumes.create(PoolFiles.in(Files.createDirectory(folder.resolve(pool))), format).close();
+    }
+    try (var volumes = open("old")) {
+      volumes.createVolume("photos", 4L * MIB, Set.of("family"), null, null);
+    }
+    Files.writeString(
+        folder.resolve("lumeo.yaml"),
+        """
+        state: %1$s/state
+        audit: {file: %1$s/audit.jsonl}
+        hosts:
+          - {name: here, kind: lvm}
+          - {name: old, kind: pool, folder: %1$s/old}
+          - {name: new, kind: pool, folder: %1$s/new}
+        policies:
+          - {id: daily, volumes: [{host: old}], schedule: "@daily"}
+        """
+            .formatted(folder));
+  }
+
+  /// The simulated volumes hold nothing.
+  private CommandResult answer(Command command) throws CommandFailure, InterruptedException {
+    if (command.program().equals("/bin/stop")) {
+      host.named("mail").unmounted();
+      return ScriptedCommands.success("");
+    }
+    if (!command.program().equals("thin_delta")) {
+      return host.run(command);
+    }
+    var nothing = "<superblock data_block_size=\"128\">\n<diff>\n</diff>\n</superblock>\n";
+    try {
+      command.streams().sink().write(ByteBuffer.wrap(nothing.getBytes(UTF_8)));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return ScriptedCommands.success("");
+  }
+
+  private Volumes open(String pool) throws IOException {
+    return Volumes.open(PoolFiles.in(folder.resolve(pool)), null);
+  }
+
+  private void write(String pool, int mebibyte, int value) throws IOException {
+    try (var volumes = open(pool);
+        var device = volumes.open("photos");
+        var arena = Arena.ofConfined()) {
+      device.write((long) mebibyte * MIB, arena.allocate(MIB).fill((byte) value));
+      device.flush();
+    }
+  }
+
+  /// The first byte of each mebibyte.
+  private byte[] content(String pool) throws IOException {
+    try (var volumes = open(pool);
+        var device = volumes.open("photos");
+        var arena = Arena.ofConfined()) {
+      var all = arena.allocate(4L * MIB);
+      device.read(0, all);
+      var firsts = new byte[4];
+      for (int i = 0; i < firsts.length; i++) {
+        firsts[i] = all.get(ValueLayout.JAVA_BYTE, (long) i * MIB);
+      }
+      return firsts;
+    }
+  }
+
+  @Test
+  void aVolumeMovesAndComesBackWithOnlyTheDifference() throws IOException {
+    write("old", 0, 1);
+    write("old", 1, 2);
+    assertThat(lumeo.ok("migration start old:photos new"))
+        .contains("2 MiB carried", "no agent runs", "lumeo migration finish old:photos");
+    assertThat(lumeo.ok("migration list")).containsPattern("new:photos +copying +2.* 0 B");
+    write("old", 2, 3);
+
+    assertThat(lumeo.ok("migration finish old:photos"))
+        .contains("is now %s/new:photos; 1 MiB carried".formatted(folder))
+        .contains("policy 'daily' took snapshots of the old volume");
+    assertThat(content("new")).containsExactly(1, 2, 3, 0);
+    assertThat(lumeo.ok("volume show new:photos")).contains("family");
+    assertThat(lumeo.ok("policy list")).doesNotContain("move-");
+    assertThat(lumeo.ok("audit list --verb migration.finish")).contains("done");
+
+    write("new", 0, 4);
+    assertThat(lumeo.ok("migration start new:photos " + folder.resolve("old")))
+        .contains("1 MiB carried");
+    var back = lumeo.ok("migration finish new:photos");
+    assertThat(content("old")).containsExactly(4, 2, 3, 0);
+    back.lines()
+        .filter(line -> line.startsWith("  lumeo "))
+        .forEach(line -> lumeo.ok(line.replaceAll("^  lumeo | #.*", "")));
+    assertThat(lumeo.ok("volume list new:")).doesNotContain("photos");
+  }
+
+  @Test
+  void whatCouldNotEndIsNotBegun() {
+    lumeo.fails(3, "add it under 'hosts:'", "migration start old:photos ./elsewhere");
+    lumeo.fails(4, "in that pool already", "migration start old:photos old");
+    lumeo.fails(4, "vg/home", "migration start old:photos here --as home");
+    assertThat(lumeo.run("migration", "start", "here:data", "new").err()).contains("is not thin");
+    lumeo.fails(3, "no migration under way", "migration finish old:photos");
+    assertThat(lumeo.ok("migration start old:photos new --dry-run")).startsWith("would");
+
+    assertThat(folder.resolve("conf.d/policies.yaml")).doesNotExist();
+    assertThat(lumeo.ok("snapshot list old:")).doesNotContain("photos");
+  }
+
+  @Test
+  void cancellingAsksAndLeavesOnlyTheVolume() {
+    lumeo.ok("migration start old:photos new");
+    lumeo.fails(4, "moves to new:photos already", "migration start old:photos here");
+    assertThat(lumeo.ok("migration finish old:photos --dry-run")).startsWith("would");
+    lumeo.fails(2, "say --yes", "migration cancel old:photos");
+    assertThat(lumeo.ok("migration list")).contains("copying");
+
+    lumeo.ok("migration cancel old:photos --yes");
+
+    assertThat(lumeo.ok("migration list")).doesNotContain("photos");
+    assertThat(lumeo.ok("snapshot list old:") + lumeo.ok("snapshot list new:"))
+        .doesNotContain("photos");
+  }
+
+  @Test
+  void onLvmAMountedVolumeIsStoppedFirstAndAKilledFinishIsRunAgain() {
+    host.pool("second", 100);
+    lumeo.ok("migration start here:mail here:vg/second");
+    var began = lumeo.now;
+    assertThat(lumeo.run("migration", "finish", "here:mail", "--wait", "5s").err())
+        .contains("vg/mail is mounted at /mail");
+    assertThat(lumeo.now).isEqualTo(began.plusSeconds(5));
+    host.beforeEachChange(arguments -> {
+      if (arguments.toString().matches(".*mail-new-\\w+, mail\\b.*")) {
+        throw new SimulatedHost.Killed();
+      }
+    });
+    assertThat(lumeo.run("migration", "finish", "here:mail", "--", "/bin/stop").exitCode())
+        .isNotZero();
+    host.beforeEachChange(_ -> {});
+    assertThat(lumeo.ok("migration list")).contains("finishing");
+
+    assertThat(lumeo.ok("migration finish here:mail"))
+        .contains("is now here:vg/mail, at /dev/vg/mail", "delete it with the tool that did");
+    assertThat(lumeo.ok("plan list --host here")).doesNotContain("rename");
+  }
+}

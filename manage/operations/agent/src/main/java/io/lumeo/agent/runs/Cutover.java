@@ -1,0 +1,267 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.configuration.Hook;
+import io.lumeo.configuration.PolicySettings;
+import io.lumeo.configuration.Selector;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Busy;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/// Finishes a [Migration], whose lock the caller holds. For one use.
+///
+/// ```text
+/// writer gone -> fence -> last snapshot, carried -> unchanged? -> clone -> name -> unchanged? -> tidy
+///                  ^-------- a failure takes the fence away --------^
+/// ```
+///
+/// The new volume's name is the commit. Before it nothing counts, and another attempt starts over
+/// with what has arrived; after it another attempt only does the rest.
+public final class Cutover {
+  private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(1);
+
+  private final MigrationRun run;
+  private final Migration migration;
+  private final Progress progress;
+  private long carriedBytes;
+
+  /// A finished migration.
+  ///
+  /// @param volume the new one
+  /// @param old the one that it was, unless that was deleted meanwhile
+  /// @param lastSnapshot of the old one, by which moving back carries only the difference
+  /// @param carriedBytes while the old one was fenced
+  /// @param unselecting the ids of the policies that were for the old one and are not for the new
+  /// @param left what could not be deleted, in sentences
+  public record Finished(
+      Volume volume,
+      Optional<Volume> old,
+      Optional<Volume> lastSnapshot,
+      long carriedBytes,
+      List<String> unselecting,
+      List<String> left) {}
+
+  public Cutover(MigrationRun run, Progress progress) {
+    this.run = run;
+    this.migration = run.migration();
+    this.progress = progress;
+  }
+
+  /// Refuses what [#finish] would refuse at once. Nothing is changed.
+  ///
+  /// @param mayBeInUse whether the writer will be stopped or waited for
+  public void rehearse(boolean mayBeInUse) throws StorageFailure, IOException {
+    if (migration.arrivedIn(run.there()).isEmpty()) {
+      run.check();
+      if (!mayBeInUse) {
+        checkUnused();
+      }
+    }
+  }
+
+  /// Moves the volume for good. The caller then removes the policy.
+  ///
+  /// @param stop stops the writer, on the host that has the volume
+  /// @param patience how long the writer is waited for
+  /// @throws Busy if the volume is in use, or was written to before the new one had its name
+  /// @throws StorageFailure.Refused if it was written to afterwards
+  public Finished finish(Optional<Hook> stop, Duration patience)
+      throws StorageFailure, IOException, InterruptedException {
+    return run.recorded(
+        "migration.finish",
+        () -> {
+          run.settle(run.context().host());
+          run.settle(run.target());
+          if (migration.arrivedIn(run.there()).isEmpty()) {
+            rehearse(stop.isPresent() || patience.isPositive());
+            stopWriter(stop, patience);
+            var draft = draftBehindFence();
+            run.apply(run.target(), new Change.Rename(draft.uuid(), migration.settings().name()));
+          }
+          return conclude();
+        });
+  }
+
+  /// As much as possible is carried while the writer still runs.
+  private void stopWriter(Optional<Hook> stop, Duration patience)
+      throws StorageFailure, IOException, InterruptedException {
+    if (use().isPresent()) {
+      var _ = run.catchUp(progress);
+    }
+    var context = run.context();
+    if (stop.isPresent()) {
+      var hooks = new Hooks(context, ResolvedPolicy.of(migration.policy()), context.now());
+      var result = hooks.stop(stop.get());
+      if (!result.isGood()) {
+        throw new StorageFailure.CommandFailed(result.words());
+      }
+    }
+    var time = context.state().time();
+    long began = time.nanos();
+    while (use().isPresent()
+        && Duration.ofNanos(time.nanos() - began).compareTo(patience) < 0
+        && !progress.isCancelled()) {
+      time.newWakeup().await(BETWEEN_LOOKS);
+    }
+    checkUnused();
+  }
+
+  /// How the volume is used, if it is.
+  private Optional<String> use() throws StorageFailure {
+    var here = run.context().system().inventory();
+    var volume = run.volume(here);
+    var name = here.nameOf(volume);
+    var fileSystem = volume.fileSystem();
+    if (fileSystem != null && fileSystem.mountPoint() != null) {
+      return Optional.of("%s is mounted at %s".formatted(name, fileSystem.mountPoint()));
+    }
+    return volume.open() || here.isStale()
+        ? Optional.of("%s is in use".formatted(name))
+        : Optional.empty();
+  }
+
+  private void checkUnused() throws StorageFailure {
+    var use = use();
+    if (use.isPresent()) {
+      throw new Busy("%s; stop what uses it, and finish again".formatted(use.get()));
+    }
+  }
+
+  /// Makes the new volume under a name that nobody looks for.
+  private Volume draftBehindFence() throws StorageFailure, IOException {
+    try {
+      var left = run.deleteDrafts();
+      if (!left.isEmpty()) {
+        throw new Busy(left.getFirst());
+      }
+      fence();
+      var copied = run.catchUp(progress);
+      carriedBytes = copied.carriedBytes();
+      return draft(copied.volume(), lastSnapshot(copied.volume()));
+    } catch (StorageFailure | IOException | RuntimeException failure) {
+      try {
+        run.unfence();
+      } catch (StorageFailure stillFenced) {
+        failure.addSuppressed(stillFenced);
+        throw new StorageFailure.Partial(
+            "%s; the volume stays fenced until the migration is finished or cancelled"
+                .formatted(failure.getMessage()),
+            failure);
+      }
+      throw failure;
+    }
+  }
+
+  /// Whoever came before the new name is seen afterwards.
+  private void fence() throws StorageFailure {
+    var here = run.here();
+    var volume = run.volume(here);
+    var host = run.context().host();
+    if (!migration.isFenced(here, volume)) {
+      run.apply(host, new Change.Rename(volume.uuid(), migration.fencedName(here, volume)));
+    }
+    run.applyIfSupported(host, new Change.Activate(volume.uuid(), false));
+    checkUnused();
+  }
+
+  /// Takes the snapshot that stays, and proves that the copy with this uuid holds the same.
+  private Volume lastSnapshot(String copy) throws StorageFailure {
+    var copied =
+        run.there().inventory().volume(copy).flatMap(whole -> OwnTags.copiedIn(whole.tags()));
+    checkUnused();
+    var here = run.here();
+    var volume = run.volume(here);
+    var name = migration.marked(here, volume.pool(), migration.source().name() + "-last-");
+    var last =
+        run.snapshot(run.context().host(), volume, name, new TreeSet<>(List.of(migration.tag())));
+    var before = copied.flatMap(here::volume);
+    if (before.isEmpty() || differ(last, before.get())) {
+      throw new Busy(
+          "%s was written to while its last snapshot was carried, so it has not moved; stop what uses it, and finish again"
+              .formatted(migration.source().name()));
+    }
+    return last;
+  }
+
+  private boolean differ(Volume snapshot, Volume older) throws StorageFailure {
+    return snapshot.sizeBytes() != older.sizeBytes()
+        || !run.context().system().delta(snapshot.uuid(), older.uuid()).isEmpty();
+  }
+
+  /// Its first snapshot is the base for moving back. The copy is not: few systems can compare a
+  /// clone with its origin.
+  private Volume draft(String copy, Volume last) throws StorageFailure {
+    var there = run.there();
+    var tags = MigrationRun.tagsOfPeople(run.volume(run.here()));
+    tags.add(migration.tag());
+    var clone = new Change.CreateClone(copy, migration.draftName(there), false, tags);
+    var draft = run.make(run.target(), clone, copy);
+    run.snapshot(
+        run.target(),
+        draft,
+        migration.marked(there.inventory(), draft.pool(), migration.settings().name() + "-first-"),
+        new TreeSet<>(List.of(migration.tag(), OwnTags.sameAs(last.uuid()))));
+    return draft;
+  }
+
+  /// What follows the commit; all of it can be repeated.
+  private Finished conclude() throws StorageFailure {
+    var uuid = arrived(run.there()).uuid();
+    run.applyIfSupported(run.target(), new Change.Activate(uuid, true));
+    run.applyIfSupported(run.target(), new Change.Maintain(uuid, Change.Maintenance.AUTOACTIVATE));
+    var here = run.here();
+    var old = migration.volumeIn(here);
+    var last =
+        here.snapshotsOf(migration.settings().volume()).stream()
+            .filter(one -> one.tags().contains(migration.tag()))
+            .findFirst();
+    if (old.isPresent()
+        && (use().isPresent() || last.isEmpty() || differ(run.snapshot(), last.get()))) {
+      throw new StorageFailure.Refused(
+          "%s has moved, but %s may have been written to since; to carry that, delete the new volume and finish again; to do without it, cancel the migration, which leaves both volumes"
+              .formatted(migration.source().name(), here.nameOf(old.get())));
+    }
+    var left = run.deleteSnapshotsAndCopies();
+    var there = run.there();
+    var volume = arrived(there);
+    var unselecting =
+        run.context().configuration().policies().stream()
+            .filter(policy ->
+                !policy.id().equals(migration.id())
+                    && old.filter(was -> wasFor(policy, here, was)).isPresent()
+                    && !ResolvedPolicy.of(policy)
+                        .volumes(run.target().name(), there.inventory())
+                        .contains(volume))
+            .map(PolicySettings::id)
+            .toList();
+    return new Finished(volume, old, last, carriedBytes, unselecting, left);
+  }
+
+  private Volume arrived(CopyTarget there) throws StorageFailure {
+    return migration
+        .arrivedIn(there)
+        .orElseThrow(() ->
+            new StorageFailure.NotFound(
+                "what was made on %s is gone; try again".formatted(run.target().name())));
+  }
+
+  /// Whether a policy selected the volume under its former name.
+  private boolean wasFor(PolicySettings policy, Inventory here, Volume old) {
+    var pools = VolumeSelection.poolNames(here, old);
+    Predicate<Selector> matches =
+        selector ->
+            selector.matches(
+                run.context().name(), pools, migration.source().name().text(), old.tags());
+    return policy.volumes().stream().anyMatch(matches)
+        && policy.except().stream().noneMatch(matches);
+  }
+}

@@ -1,0 +1,318 @@
+package io.lumeo.agent.runs;
+
+import static io.lumeo.agent.Workplace.GIB;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.lumeo.agent.Author;
+import io.lumeo.agent.ChangeService;
+import io.lumeo.agent.Workplace;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.Hook;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Volume;
+import io.lumeo.testing.MemorySystem;
+import io.lumeo.testing.ScriptedCommands;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A volume moves with all that was written to it, whatever happens on the way.
+class MigrationTest {
+  private static final long MIB = 1L << 20;
+  private static final String POLICY =
+      """
+        - {name: far, kind: lvm, ssh: far}
+      policies:
+        - id: move-home-abc123
+          volumes: [{host: host, pool: vg0, name: home}]
+          schedule: "@hourly"
+          retention: {last: 2, daily: 0, weekly: 0, monthly: 0}
+          copies: [{to: far, retention: {last: 2, daily: 0, weekly: 0, monthly: 0}}]
+          migration: {volume: '%s', name: home}
+      """;
+
+  @TempDir Path folder;
+
+  private Workplace place;
+  private Configuration configuration;
+  private MemorySystem near;
+  private MemorySystem far;
+  private String home;
+  private int stopExit;
+  private boolean isLastLookTaken;
+
+  /// What happens before a change of either system, once so many have passed.
+  private Event event = () -> {};
+
+  private int untilEvent = -1;
+
+  private interface Event {
+    void happen() throws StorageFailure;
+  }
+
+  private static final class Killed extends Error {
+    private static final long serialVersionUID = 1;
+  }
+
+  @BeforeEach
+  void begin() throws IOException {
+    place = new Workplace(folder);
+    newSystems();
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    place.close();
+  }
+
+  private void newSystems() {
+    near = system("host", "vg0");
+    far = system("far", "vg1");
+    home = near.thinVolume("thin", "home", GIB);
+    near.setMounted(home, false);
+    near.overwrite(home, new Extent(0, 1 << 16));
+    configuration = place.configure(POLICY.formatted(home));
+  }
+
+  private MemorySystem system(String name, String group) {
+    return new MemorySystem(name, place.time)
+        .group(group, 100 * GIB)
+        .thinPool(group, "thin", 50 * GIB, GIB);
+  }
+
+  private StorageSystem eventful(MemorySystem memory) {
+    return new ForwardingSystem(memory) {
+      @Override
+      public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+        place.time.pass(Duration.ofSeconds(1));
+        if (untilEvent-- == 0) {
+          event.happen();
+        }
+        return super.apply(plan, progress);
+      }
+    };
+  }
+
+  private Migration migration() {
+    return Migration.allOf(configuration).getFirst();
+  }
+
+  private MigrationRun run() {
+    var commands =
+        ScriptedCommands.answering(_ -> {
+          near.overwrite(home, new Extent(8 * MIB, MIB));
+          near.setOpen(home, stopExit != 0);
+          return stopExit == 0
+              ? ScriptedCommands.success("")
+              : ScriptedCommands.failure(stopExit, "no");
+        });
+    return new MigrationRun(
+        migration(),
+        place.on(Workplace.host(eventful(near), commands)),
+        Workplace.host(eventful(far)),
+        new ChangeService(place.time), // its many audit lines would be most of the test's time
+        Author.byHand("uid:0", "anna", "local"));
+  }
+
+  private Cutover.Finished finish() throws Exception {
+    return new Cutover(run(), Progress.none()).finish(Optional.empty(), Duration.ZERO);
+  }
+
+  private static List<String> names(MemorySystem system) {
+    return system.contents().volumes().stream().map(Volume::name).toList();
+  }
+
+  private void assertMoved(Cutover.Finished finished) {
+    assertThat(near.holdsSame(home, far, finished.volume().uuid())).isTrue();
+    assertThat(finished.volume()).matches(one -> one.active() && !one.readOnly());
+    assertThat(names(far)).containsExactlyInAnyOrder("home", "home-first-abc123");
+    assertThat(names(near)).containsExactlyInAnyOrder("home-moved-abc123", "home-last-abc123");
+    assertThat(near.contents().volume(home).orElseThrow().active()).isFalse();
+  }
+
+  /// Finishes a new migration with an event before one of its changes.
+  ///
+  /// @return empty if there are not so many changes
+  private Optional<Optional<Throwable>> finishWith(int change, Event happening) {
+    newSystems();
+    event = happening;
+    untilEvent = change;
+    var thrown = catchThrowable(this::finish);
+    var hasHappened = untilEvent < 0;
+    untilEvent = -1;
+    return hasHappened ? Optional.of(Optional.ofNullable(thrown)) : Optional.empty();
+  }
+
+  private boolean isKilledAt(int change) {
+    return finishWith(
+            change,
+            () -> {
+              throw new Killed();
+            })
+        .isPresent();
+  }
+
+  @Test
+  void theHookStopsTheWriterAfterTheCopyHasCaughtUp() throws Exception {
+    near.setOpen(home, true);
+    var stop = Optional.of(new Hook(List.of("/bin/stop"), Duration.ofMinutes(1)));
+
+    assertThatThrownBy(this::finish).hasMessageContaining("vg0/home is in use");
+    assertThat(names(far)).isEmpty();
+    stopExit = 3;
+    assertThatThrownBy(() -> new Cutover(run(), Progress.none()).finish(stop, Duration.ZERO))
+        .hasMessageContaining("ended with status 3");
+    stopExit = 0;
+    near.overwrite(home, new Extent(2 * MIB, 4 * MIB));
+    var finished = new Cutover(run(), Progress.none()).finish(stop, Duration.ZERO);
+
+    assertMoved(finished);
+    assertThat(finished.carriedBytes()).isEqualTo(MIB);
+    assertThat(place.results("migration.finish"))
+        .endsWith(AuditResult.DONE)
+        .contains(AuditResult.FAILED);
+  }
+
+  @Test
+  void aFinishThatIsKilledAnywhereCanBeRunAgain() throws Exception {
+    int change = 0;
+    for (; isKilledAt(change); change++) {
+      assertMoved(finish());
+    }
+    assertThat(change).isGreaterThan(12);
+  }
+
+  @Test
+  void aFinishThatIsKilledAnywhereCanBeCancelled() throws Exception {
+    for (int change = 0; isKilledAt(change); change++) {
+      var hasMoved = names(far).contains("home");
+
+      var left = run().cancel();
+
+      if (hasMoved) {
+        assertThat(left)
+            .containsExactly("vg1/home stays on far", "vg0/home-moved-abc123 stays on host");
+        assertThat(names(near)).contains("home-moved-abc123");
+      } else {
+        assertThat(left).isEmpty();
+        assertThat(names(far)).isEmpty();
+        assertThat(near.contents().volumes())
+            .singleElement()
+            .matches(one -> one.name().equals("home") && one.active());
+      }
+    }
+  }
+
+  /// The writer is one that the system does not report.
+  @Test
+  void aWriteAtAnyMomentArrivesOrIsReported() throws Exception {
+    int arrived = 0;
+    int beforeCommit = 0;
+    int afterCommit = 0;
+    for (int change = 0; !isLastLookTaken; change++) {
+      var thrown =
+          finishWith(
+                  change,
+                  () -> {
+                    isLastLookTaken = hasTakenLastLook();
+                    near.overwrite(home, new Extent(MIB, 1 << 16));
+                  })
+              .orElseThrow();
+      var moved = far.contents().volume("vg1/home");
+      if (isLastLookTaken) {
+        assertThat(thrown).isEmpty();
+      } else if (thrown.isEmpty()) {
+        assertThat(near.holdsSame(home, far, moved.orElseThrow().uuid())).isTrue();
+        arrived++;
+      } else if (moved.isEmpty()) {
+        assertThat(thrown.get()).hasMessageContaining("was written to while");
+        assertThat(names(near)).contains("home");
+        assertMoved(finish());
+        beforeCommit++;
+      } else {
+        assertThat(thrown.get()).hasMessageContaining("may have been written to since");
+        far.apply(far.plan(new Change.Delete(moved.get().uuid())), Progress.none());
+        assertMoved(finish());
+        afterCommit++;
+      }
+    }
+    assertThat(List.of(arrived, beforeCommit, afterCommit)).doesNotContain(0);
+  }
+
+  /// Whether the finish has only tidying left: it has taken three snapshots.
+  private boolean hasTakenLastLook() {
+    return near.applied().stream()
+            .filter(plan -> plan.change() instanceof Change.CreateSnapshot)
+            .count()
+        == 3;
+  }
+
+  @Test
+  void aFailureBeforeTheCommitGivesTheVolumeBack() {
+    var thrown =
+        finishWith(
+            4,
+            () -> {
+              throw new StorageFailure.Unreachable("the line is down");
+            });
+
+    assertThat(thrown.orElseThrow().orElseThrow()).hasMessage("the line is down");
+    assertThat(near.contents().volume("vg0/home").orElseThrow().active()).isTrue();
+  }
+
+  @Test
+  void aClientThatSlipsInBeforeTheFenceIsSeen() {
+    var thrown = finishWith(0, () -> near.setOpen(home, true));
+
+    assertThat(thrown.orElseThrow().orElseThrow()).hasMessageContaining("is in use");
+    assertThat(names(near)).containsExactly("home");
+  }
+
+  @Test
+  void theAgentWaitsForAPersonAndResumesACopyThatHasOutlastedItsRetention() throws Exception {
+    event =
+        () -> {
+          throw new Killed();
+        };
+    untilEvent = 3; // the snapshot, the copy's beginning and the hold have passed
+    assertThatThrownBy(() -> run().catchUp(Progress.none())).isInstanceOf(Killed.class);
+    var half = far.contents().volumes().getFirst().uuid();
+    for (int hour = 0; hour < 3; hour++) {
+      place.time.pass(Duration.ofHours(1));
+      run().snapshot();
+    }
+    var agent =
+        new Replicator(place.on(Workplace.host(near)), _ -> Optional.of(Workplace.host(far)));
+
+    try (var _ = migration().lockIfFree(configuration).orElseThrow()) {
+      agent.round();
+      assertThat(lag()).isEqualTo(new MigrationLag(false, null, 1L << 16));
+    }
+    agent.round();
+
+    assertThat(far.contents().volume(half)).get().matches(one -> !OwnTags.isArriving(one.tags()));
+    assertThat(lag().copiedUpTo()).isNotNull();
+    assertThat(lag().toCarryBytes()).isZero();
+  }
+
+  private MigrationLag lag() throws StorageFailure {
+    return MigrationLag.of(migration(), Workplace.host(near), Workplace.host(far));
+  }
+}
