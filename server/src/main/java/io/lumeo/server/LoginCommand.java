@@ -57,7 +57,7 @@ final class LoginCommand implements Callable<Integer> {
 
   /// `lumeo serve` keeps its token with its pool, or with its state if it serves no pool.
   private Path usualFolder() throws IOException {
-    var pool = PoolLocation.defaultDirectory();
+    var pool = PoolLocation.defaultDirectory(environment.variables());
     var file = ConfigurationFile.of(null, environment);
     if (Files.isDirectory(pool) || !Files.exists(file.path())) {
       return pool;

@@ -96,7 +96,7 @@ final class UpCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     if (directory.equals(UNNAMED)) {
-      directory = PoolLocation.defaultDirectory();
+      directory = PoolLocation.defaultDirectory(environment.variables());
     }
     try (var log = verbose ? null : LogFile.begin(directory);
         var server = Server.start(options(), this::openOperations);

@@ -20,8 +20,12 @@ public class PoolLocation {
 
   private static final String DEFAULT_DIRECTORY = "lumeo-data";
 
-  /// Made by picocli, which then fills it.
-  public PoolLocation() {}
+  private final Variables variables;
+
+  /// For picocli to fill.
+  public PoolLocation(Variables variables) {
+    this.variables = variables;
+  }
 
   @Option(names = "--dir", paramLabel = "DIR", description = DIRECTORY)
   private @Nullable Path directory;
@@ -31,14 +35,14 @@ public class PoolLocation {
   /// The directory of a command that names none, whether it holds a pool or not.
   ///
   /// @throws StorageException.Denied if the working folder has a [stranger's][#whyUntrusted] pool
-  public static Path defaultDirectory() throws IOException {
-    var named = System.getenv("LUMEO_DIR");
-    if (named != null && !named.isEmpty()) {
-      return Path.of(named);
+  public static Path defaultDirectory(Variables variables) throws IOException {
+    var named = variables.get("LUMEO_DIR");
+    if (named.isPresent()) {
+      return Path.of(named.get());
     }
     var found = poolIn(Path.of("."));
     if (found.isPresent()) {
-      var why = whyUntrusted(found.get(), Optional.ofNullable(System.getenv("SUDO_UID")));
+      var why = whyUntrusted(found.get(), variables.get("SUDO_UID"));
       if (why.isPresent()) {
         throw new StorageException.Denied(why.get());
       }
@@ -87,7 +91,7 @@ public class PoolLocation {
 
   public Path directory() throws IOException {
     if (directory == null) {
-      directory = defaultDirectory();
+      directory = defaultDirectory(variables);
     }
     return directory;
   }

@@ -75,7 +75,7 @@ public class SystemOptions extends HostOptions {
   }
 
   private PoolLocation files() {
-    var where = new PoolLocation();
+    var where = new PoolLocation(_ -> Optional.empty()); // only asked about the two files
     where.twoFiles = twoFiles;
     return where;
   }

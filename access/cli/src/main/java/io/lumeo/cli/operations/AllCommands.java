@@ -32,7 +32,11 @@ public final class AllCommands {
     var storage = new StorageSession(session, console, stop);
     return Stream.of(
             StorageCommands.entries(storage),
-            PoolVerbs.entries(storage, new LocalPoolAudit(environment, console), console),
+            PoolVerbs.entries(
+                storage,
+                new LocalPoolAudit(environment, console),
+                console,
+                environment.variables()),
             ClusterCommands.entries(session, console),
             ClientCommands.entries(session, console, stop),
             List.of(UpgradeCommand.entry(session, console, stop), LvmCommands.entry(storage)),

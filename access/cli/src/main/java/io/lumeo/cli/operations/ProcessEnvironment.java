@@ -4,6 +4,7 @@ import io.lumeo.agent.Agent;
 import io.lumeo.agent.Author;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.cli.PoolLocation;
+import io.lumeo.cli.Variables;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.state.Database;
@@ -38,7 +39,7 @@ public record ProcessEnvironment(
         name ->
             name.equals(WORKING_FOLDER) // only shells keep that variable true
                 ? Optional.of(Path.of("").toAbsolutePath().toString())
-                : Optional.ofNullable(System.getenv(name)).filter(value -> !value.isEmpty());
+                : Variables.real().get(name);
     return new ProcessEnvironment(
         environment,
         Path.of("/etc/lumeo/lumeo.yaml"),
@@ -46,6 +47,11 @@ public record ProcessEnvironment(
         Connections.real(runtimeFolder(environment)),
         TimeSource.system(),
         RandomGenerator.getDefault());
+  }
+
+  /// For the parts that know no more of the environment than that.
+  public Variables variables() {
+    return environment::apply;
   }
 
   /// The pool of a command that names none: `LUMEO_DIR`, else the one in the working folder.

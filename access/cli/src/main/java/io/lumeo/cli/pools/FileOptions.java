@@ -2,6 +2,7 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.Output;
 import io.lumeo.cli.PoolLocation;
+import io.lumeo.cli.Variables;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -10,12 +11,20 @@ import picocli.CommandLine.Option;
 class FileOptions extends PoolLocation {
   @Mixin Output output = new Output();
 
+  FileOptions(Variables variables) {
+    super(variables);
+  }
+
   /// Those of a verb that changes something.
   static class Changing extends FileOptions {
     @Option(
         names = {"-n", "--dry-run"},
         description = "Say what would be done, and do nothing.")
     boolean dryRun;
+
+    Changing(Variables variables) {
+      super(variables);
+    }
   }
 
   /// Those of a verb that asks first.
@@ -24,5 +33,9 @@ class FileOptions extends PoolLocation {
         names = {"-y", "--yes"},
         description = "Do it without asking.")
     boolean yes;
+
+    Asking(Variables variables) {
+      super(variables);
+    }
   }
 }

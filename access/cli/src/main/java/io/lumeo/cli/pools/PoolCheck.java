@@ -23,7 +23,7 @@ final class PoolCheck implements Callable<Integer> {
 
   static final String BARE = "A metadata file or device by itself, in place of a pool.";
 
-  @Mixin FileOptions ask = new FileOptions();
+  @Mixin FileOptions ask;
 
   @Option(
       names = "--clear-needs-check",
@@ -36,6 +36,7 @@ final class PoolCheck implements Callable<Integer> {
 
   PoolCheck(PoolSession session) {
     this.session = session;
+    this.ask = new FileOptions(session.variables());
   }
 
   @Override

@@ -21,12 +21,13 @@ import picocli.CommandLine.Mixin;
 final class PoolCreate implements Callable<Integer> {
   private final PoolSession session;
 
-  @Mixin private FileOptions.Changing change = new FileOptions.Changing();
+  @Mixin private FileOptions.Changing change;
 
   @Mixin private PoolFormat options = new PoolFormat();
 
   PoolCreate(PoolSession session) {
     this.session = session;
+    this.change = new FileOptions.Changing(session.variables());
   }
 
   @Override

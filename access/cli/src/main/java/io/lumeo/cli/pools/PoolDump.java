@@ -18,13 +18,14 @@ import picocli.CommandLine.Parameters;
 final class PoolDump implements Callable<Integer> {
   private final PoolSession session;
 
-  @Mixin PoolLocation where = new PoolLocation();
+  @Mixin PoolLocation where;
 
   @Parameters(paramLabel = "FILE", arity = "0..1", description = PoolCheck.BARE)
   private @Nullable Path file;
 
   PoolDump(PoolSession session) {
     this.session = session;
+    this.where = new PoolLocation(session.variables());
   }
 
   @Override

@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 final class PoolRepair implements Callable<Integer> {
   private final PoolSession session;
 
-  @Mixin private RecoveryOptions options = new RecoveryOptions();
+  @Mixin private RecoveryOptions options;
 
   @Option(
       names = "--root",
@@ -34,6 +34,7 @@ final class PoolRepair implements Callable<Integer> {
 
   PoolRepair(PoolSession session) {
     this.session = session;
+    this.options = new RecoveryOptions(session.variables());
   }
 
   @Override

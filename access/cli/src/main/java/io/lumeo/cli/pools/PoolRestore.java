@@ -15,13 +15,14 @@ import picocli.CommandLine.Parameters;
 final class PoolRestore implements Callable<Integer> {
   private final PoolSession session;
 
-  @Mixin private RecoveryOptions options = new RecoveryOptions();
+  @Mixin private RecoveryOptions options;
 
   @Parameters(paramLabel = "DUMP", description = "The XML of 'lumeo pool dump' or thin_dump.")
   private Path dump = Path.of("");
 
   PoolRestore(PoolSession session) {
     this.session = session;
+    this.options = new RecoveryOptions(session.variables());
   }
 
   @Override

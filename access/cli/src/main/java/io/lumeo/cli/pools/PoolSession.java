@@ -5,13 +5,14 @@ import io.lumeo.cli.Console;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.ProgressBar;
+import io.lumeo.cli.Variables;
 import io.lumeo.rest.client.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
 
 /// What the verbs of Lumeo's own pools share: the console, and the record of what they change.
 
-record PoolSession(PoolAudit audit, Console console) {
+record PoolSession(PoolAudit audit, Console console, Variables variables) {
   /// Long work that reports its progress.
   @FunctionalInterface
   interface Watched<T> {

@@ -18,10 +18,11 @@ import picocli.CommandLine.Mixin;
 final class PoolStatus implements Callable<Integer> {
   private final PoolSession session;
 
-  @Mixin private FileOptions options = new FileOptions();
+  @Mixin private FileOptions options;
 
   PoolStatus(PoolSession session) {
     this.session = session;
+    this.options = new FileOptions(session.variables());
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
+import io.lumeo.cli.Variables;
 import io.lumeo.cli.storage.StorageSession;
 import java.util.List;
 
@@ -13,8 +14,9 @@ public final class PoolVerbs {
   /// Their entries.
   ///
   /// @param audit records what is done to the files of a pool that is not open
-  public static List<Entry> entries(StorageSession storage, PoolAudit audit, Console console) {
-    var session = new PoolSession(audit, console);
+  public static List<Entry> entries(
+      StorageSession storage, PoolAudit audit, Console console, Variables variables) {
+    var session = new PoolSession(audit, console, variables);
     return List.of(
         new Entry(
             "pool create",

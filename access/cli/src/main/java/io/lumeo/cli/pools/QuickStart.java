@@ -3,6 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.PoolLocation;
+import io.lumeo.cli.Variables;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,7 +24,7 @@ public final class QuickStart {
     }
     try {
       // These forms change nothing, so there is nothing to record.
-      var session = new PoolSession((_, _) -> (_, _) -> {}, console);
+      var session = new PoolSession((_, _) -> (_, _) -> {}, console, Variables.real());
       var rest = List.of(words).subList(2, words.length);
       if (words[1].equals("check")) {
         var check = new PoolCheck(session);

@@ -1,6 +1,7 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.cli.Size;
+import io.lumeo.cli.Variables;
 import io.lumeo.thin.Recovery;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,6 +22,10 @@ final class RecoveryOptions extends FileOptions.Asking {
       paramLabel = "SIZE",
       description = "Size of the new metadata (default: that of the device, or of the old).")
   @Nullable Size metadataSize;
+
+  RecoveryOptions(Variables variables) {
+    super(variables);
+  }
 
   Recovery recovery() throws IOException {
     return new Recovery(files(), into, metadataSize == null ? 0 : metadataSize.bytes());

@@ -28,7 +28,7 @@ final class VolumeMount implements Callable<Integer> {
   private final PoolSession session;
   private final StorageSession storage;
 
-  @Mixin private FileOptions.Asking change = new FileOptions.Asking();
+  @Mixin private FileOptions.Asking change;
 
   @Parameters(
       index = "0",
@@ -62,6 +62,7 @@ final class VolumeMount implements Callable<Integer> {
 
   VolumeMount(PoolSession session, StorageSession storage) {
     this.session = session;
+    this.change = new FileOptions.Asking(session.variables());
     this.storage = storage;
   }
 

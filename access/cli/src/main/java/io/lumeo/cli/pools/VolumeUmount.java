@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 final class VolumeUmount implements Callable<Integer> {
   private final PoolSession session;
 
-  @Mixin private FileOptions.Changing change = new FileOptions.Changing();
+  @Mixin private FileOptions.Changing change;
 
   @Parameters(
       index = "0",
@@ -25,6 +25,7 @@ final class VolumeUmount implements Callable<Integer> {
 
   VolumeUmount(PoolSession session) {
     this.session = session;
+    this.change = new FileOptions.Changing(session.variables());
   }
 
   @Override

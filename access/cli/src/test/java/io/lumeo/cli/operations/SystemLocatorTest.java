@@ -63,6 +63,14 @@ class SystemLocatorTest {
   }
 
   @Test
+  void theVerbsOfAPoolSeeTheSameVariablesAsTheOthers() {
+    lumeo.environment.put("LUMEO_DIR", pool.toString());
+    lumeo.ok("volume show photos");
+    lumeo.ok("pool check");
+    lumeo.ok("pool status");
+  }
+
+  @Test
   void allSystemsAreListedOnceWithPrefixesThatLeadBack() throws StorageFailure, IOException {
     lumeo.environment.put("LUMEO_DIR", pool.toString());
     var warnings = new ArrayList<String>();
