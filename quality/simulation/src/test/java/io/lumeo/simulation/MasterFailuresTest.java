@@ -37,6 +37,19 @@ class MasterFailuresTest {
     assertThat(write).isCompleted();
   }
 
+  /// As when its machine loses power: no connection is closed.
+  @SeededTest(seeds = 5, nightly = 100)
+  void soItDoesWhenTheLeaderFallsSilent(Random random) throws IOException {
+    var it = new Scenario(random);
+    it.cluster.snapshot(Scenario.VOLUME, "before");
+
+    it.cluster.isolate(it.cluster.leader());
+    var write = it.startWrite(0, 2);
+
+    assertThat(it.cluster.runUntil("it is written", write::isDone)).isLessThan(seconds(2));
+    assertThat(write).isCompleted();
+  }
+
   @SeededTest(seeds = 3, nightly = 100)
   void aMasterComesBackAsAFollower(Random random) throws IOException {
     var it = new Scenario(random);

@@ -25,7 +25,7 @@ record Surroundings(
 
   /// Asks the leading master, and goes on for some seconds if there is none.
   <R extends Record> CompletableFuture<R> askMaster(Request<R> request) {
-    return masters.call(request, timings.lease(), timings.lease());
+    return masters.callHedged(request, timings.heartbeat(), timings.lease(), timings.lease());
   }
 
   <R extends Record> CompletableFuture<R> ask(Replica replica, Request<R> request) {

@@ -3,11 +3,13 @@ package io.lumeo.cluster.protocol;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// Sends requests to the leading master: follows its hints, and tries the others in turn. For use
 /// on the event loop.
 public final class MasterClient {
   private static final Duration PAUSE = Duration.ofMillis(50);
+  private static final Duration HEDGE_PAUSE = Duration.ofMillis(100);
 
   private final EventLoop loop;
   private final Network network;
@@ -40,35 +42,90 @@ public final class MasterClient {
   /// @param attempt how long to wait for one master
   public <R extends Record> CompletableFuture<R> call(
       Request<R> request, Duration attempt, Duration timeout) {
-    var result = new CompletableFuture<R>();
-    send(request, attempt, loop.nanos() + timeout.toNanos(), result);
-    return result;
+    return new Call<>(request, null, attempt, timeout).start();
   }
 
-  private <R extends Record> void send(
-      Request<R> request, Duration attempt, long deadline, CompletableFuture<R> result) {
-    var asked = leader;
-    loop.when(
-        network.call(asked, request, attempt),
-        result::complete,
-        failure -> {
-          if (failure.code() != ClusterException.Code.NOT_LEADER
-              && failure.code() != ClusterException.Code.UNREACHABLE) {
-            result.completeExceptionally(failure);
-            return;
-          }
-          if (leader.equals(asked)) {
-            var hint = failure.leader();
-            leader =
-                hint != null && !hint.equals(asked)
-                    ? hint
-                    : addresses.get((addresses.indexOf(asked) + 1) % addresses.size());
-          }
-          if (loop.nanos() - deadline >= 0) {
-            result.completeExceptionally(failure);
-          } else {
-            loop.schedule(PAUSE, () -> send(request, attempt, deadline, result));
-          }
-        });
+  /// As [#call], but a hedged request: once a master has been silent for `hedge`, the others are
+  /// asked too, one at a time, and the first leader to answer wins. So a leader that is cut off
+  /// costs an election and not a whole `attempt`, and one that is only slow keeps all its time.
+  public <R extends Record> CompletableFuture<R> callHedged(
+      Request<R> request, Duration hedge, Duration attempt, Duration timeout) {
+    return new Call<>(request, hedge, attempt, timeout).start();
+  }
+
+  private String after(String address) {
+    return addresses.get((addresses.indexOf(address) + 1) % addresses.size());
+  }
+
+  private static boolean isFinal(ClusterException failure) {
+    return failure.code() != ClusterException.Code.NOT_LEADER
+        && failure.code() != ClusterException.Code.UNREACHABLE;
+  }
+
+  private final class Call<R extends Record> {
+    private final Request<R> request;
+    private final @Nullable Duration hedge;
+    private final Duration attempt;
+    private final long deadlineNanos;
+    private final CompletableFuture<R> result = new CompletableFuture<>();
+
+    Call(Request<R> request, @Nullable Duration hedge, Duration attempt, Duration timeout) {
+      this.request = request;
+      this.hedge = hedge;
+      this.attempt = attempt;
+      this.deadlineNanos = loop.nanos() + timeout.toNanos();
+    }
+
+    CompletableFuture<R> start() {
+      send();
+      return result;
+    }
+
+    private void send() {
+      var asked = leader;
+      var answer = network.call(asked, request, attempt);
+      loop.when(answer, result::complete, failure -> failed(asked, failure));
+      if (hedge != null) {
+        var timer = loop.schedule(hedge, () -> askAnother(asked, answer, asked));
+        loop.when(answer, _ -> timer.cancel(), _ -> timer.cancel());
+      }
+    }
+
+    private void failed(String asked, ClusterException failure) {
+      if (isFinal(failure) || result.isDone()) {
+        result.completeExceptionally(failure);
+        return;
+      }
+      if (leader.equals(asked)) {
+        var hint = failure.leader();
+        leader = hint != null && !hint.equals(asked) ? hint : after(asked);
+      }
+      if (loop.nanos() - deadlineNanos >= 0) {
+        result.completeExceptionally(failure);
+      } else {
+        loop.schedule(PAUSE, this::send);
+      }
+    }
+
+    /// Goes on for as long as `silent` owes its answer.
+    private void askAnother(String silent, CompletableFuture<R> owed, String previous) {
+      var next = after(previous);
+      var other = next.equals(silent) ? after(next) : next;
+      if (owed.isDone() || result.isDone() || other.equals(silent)) {
+        return;
+      }
+      loop.when(
+          network.call(other, request, attempt),
+          answer -> {
+            leader = other;
+            result.complete(answer);
+          },
+          failure -> {
+            // A refusal is left to the first call: this master may only be out of order.
+            if (!isFinal(failure)) {
+              loop.schedule(HEDGE_PAUSE, () -> askAnother(silent, owed, other));
+            }
+          });
+    }
   }
 }
