@@ -63,6 +63,9 @@ class ClusterProcessesIT {
             .allMatch(line -> line.matches("lumeofs_\\w+_(ms|count) .*"));
       }
 
+      var master = cluster.process("master-1");
+      master.await(() -> master.output().contains("heartbeat from datanode datanode-1"));
+
       var datanode = cluster.process("datanode-1");
       rotateWhileItLogs(layout.node("datanode-1").endpoint(), datanode.pid());
       var said = datanode.output().lines().filter(line -> line.matches("\\d{4}-.*")).toList();

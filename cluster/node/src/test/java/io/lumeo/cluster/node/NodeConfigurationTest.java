@@ -80,6 +80,7 @@ class NodeConfigurationTest {
       textBlock =
           """
           DATANODE | adress: a                          | 'adress' is not a key; did you mean 'address'?
+          MASTER   | election_timeout: 5001             | must be a whole number from 100 to 5000
           DATANODE | election_timeout: 500              | 'election_timeout' is not a key here; these are: address,
           DATANODE | port: 70000                        | 'port' must be a whole number from 1 to 65535, not 70000
           DATANODE | wal_sync_mode: never               | 'wal_sync_mode' must be 'sync' or 'async'
