@@ -60,6 +60,11 @@ final class ClusterOnMachines implements AutoCloseable {
     return hosts.get(node);
   }
 
+  /// The `host:port` of a node's requests.
+  String endpoint(String node) {
+    return processes.layout().node(node).endpoint();
+  }
+
   AdminClient admin() {
     return processes.admin();
   }
