@@ -65,6 +65,11 @@ public abstract class ForwardingSystem implements StorageSystem {
   }
 
   @Override
+  public boolean isInUse(String volume) throws StorageFailure {
+    return forward(to -> to.isInUse(volume));
+  }
+
+  @Override
   public List<UsageSample> usage() throws StorageFailure {
     return forward(to -> to.usage());
   }

@@ -54,6 +54,15 @@ public interface StorageSystem {
     return Map.of();
   }
 
+  /// Whether anybody has a volume open now, or may have. A system whose inventory does not see
+  /// every client asks here.
+  ///
+  /// @param volume its uuid; one that is gone is not in use
+  default boolean isInUse(String volume) throws StorageFailure {
+    var now = outline();
+    return now.isStale() || now.volume(volume).filter(Volume::open).isPresent();
+  }
+
   /// How full everything is, without taking the system's locks: cheap enough for every few seconds.
   List<UsageSample> usage() throws StorageFailure;
 

@@ -4,6 +4,7 @@ import io.lumeo.configuration.Hook;
 import io.lumeo.configuration.PolicySettings;
 import io.lumeo.configuration.Selector;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
@@ -94,7 +95,7 @@ public final class Cutover {
   /// As much as possible is carried while the writer still runs.
   private void stopWriter(Optional<Hook> stop, Duration patience)
       throws StorageFailure, IOException, InterruptedException {
-    if (use().isPresent()) {
+    if (isInUse()) {
       var _ = run.catchUp(progress);
     }
     var context = run.context();
@@ -107,7 +108,7 @@ public final class Cutover {
     }
     var time = context.state().time();
     long began = time.nanos();
-    while (use().isPresent()
+    while (isInUse()
         && Duration.ofNanos(time.nanos() - began).compareTo(patience) < 0
         && !progress.isCancelled()) {
       time.newWakeup().await(BETWEEN_LOOKS);
@@ -115,24 +116,21 @@ public final class Cutover {
     checkUnused();
   }
 
-  /// How the volume is used, if it is.
-  private Optional<String> use() throws StorageFailure {
-    var here = run.context().system().inventory();
-    var volume = run.volume(here);
-    var name = here.nameOf(volume);
-    var fileSystem = volume.fileSystem();
-    if (fileSystem != null && fileSystem.mountPoint() != null) {
-      return Optional.of("%s is mounted at %s".formatted(name, fileSystem.mountPoint()));
-    }
-    return volume.open() || here.isStale()
-        ? Optional.of("%s is in use".formatted(name))
-        : Optional.empty();
+  private boolean isInUse() throws StorageFailure {
+    return run.context().system().isInUse(migration.settings().volume());
   }
 
   private void checkUnused() throws StorageFailure {
-    var use = use();
-    if (use.isPresent()) {
-      throw new Busy("%s; stop what uses it, and finish again".formatted(use.get()));
+    if (isInUse()) {
+      var here = run.context().system().inventory();
+      var volume = run.volume(here);
+      var name = here.nameOf(volume);
+      var use =
+          Optional.ofNullable(volume.fileSystem())
+              .map(FileSystem::mountPoint)
+              .map(place -> "%s is mounted at %s".formatted(name, place))
+              .orElse("%s is in use".formatted(name));
+      throw new Busy("%s; stop what uses it, and finish again".formatted(use));
     }
   }
 
@@ -224,8 +222,7 @@ public final class Cutover {
         here.snapshotsOf(migration.settings().volume()).stream()
             .filter(one -> one.tags().contains(migration.tag()))
             .findFirst();
-    if (old.isPresent()
-        && (use().isPresent() || last.isEmpty() || differ(run.snapshot(), last.get()))) {
+    if (old.isPresent() && (isInUse() || last.isEmpty() || differ(run.snapshot(), last.get()))) {
       throw new StorageFailure.Refused(
           "%s has moved, but %s may have been written to since; to carry that, delete the new volume and finish again; to do without it, cancel the migration, which leaves both volumes"
               .formatted(migration.source().name(), here.nameOf(old.get())));
