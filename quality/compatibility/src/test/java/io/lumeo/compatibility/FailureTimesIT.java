@@ -81,7 +81,7 @@ class FailureTimesIT {
 
     // First, while all data is on the same three datanodes.
     for (int run = 0; run < RUNS; run++) {
-      killADatanode();
+      killADatanode(run);
     }
     for (int run = 0; run < RUNS; run++) {
       killTheLeader();
@@ -126,8 +126,11 @@ class FailureTimesIT {
     }
   }
 
-  private void killADatanode() throws IOException {
-    var victim = holderOfTheOpenExtent();
+  /// The first and the last take turns. They share a zone, so nothing is moved back afterwards.
+  private void killADatanode(int run) throws IOException {
+    var datanodes = cluster.nodes("datanode");
+    var victim = run % 2 == 0 ? datanodes.getFirst() : datanodes.getLast();
+    assertThat(holdersOfTheOpenExtent()).contains(victim);
     var slots = slots(full);
     assertThat(slots).allMatch(slot -> holders(slot).contains(victim), "on " + victim);
     var pids = slots.stream().map(Slot::pid).toList();
@@ -205,7 +208,7 @@ class FailureTimesIT {
   }
 
   private void cutOffADatanode() throws IOException {
-    long cut = cutOff(holderOfTheOpenExtent());
+    long cut = cutOff(holdersOfTheOpenExtent().getFirst());
     writeToTheOpenExtent();
     times.note(Step.DATANODE_CUT_OFF_WRITE, cut);
 
@@ -267,11 +270,11 @@ class FailureTimesIT {
     return Contents.random(new Random(extent), BLOCK_BYTES);
   }
 
-  private String holderOfTheOpenExtent() throws IOException {
+  private List<String> holdersOfTheOpenExtent() throws IOException {
     writeToTheOpenExtent();
     cluster.awaitWhole();
     writeToTheOpenExtent();
-    return holders(slots(sparse).getLast()).getFirst();
+    return holders(slots(sparse).getLast());
   }
 
   private boolean follows(String master, long appliedIndex) throws IOException {
