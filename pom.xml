@@ -91,6 +91,7 @@
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
     <ratis.version>3.3.0</ratis.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <conscrypt.version>2.9.0</conscrypt.version>
 
     <!-- Tests -->
     <junit.version>6.1.3</junit.version>
@@ -176,6 +177,11 @@
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.conscrypt</groupId>
+        <artifactId>conscrypt-openjdk-uber</artifactId>
+        <version>${conscrypt.version}</version>
       </dependency>
       <dependency>
         <groupId>org.snakeyaml</groupId>

@@ -14,7 +14,7 @@
   <properties>
     <jacoco.skip>true</jacoco.skip>
     <!-- On the class path of a cluster's processes only. -->
-    <cluster.libraries>org.apache.ratis,org.bouncycastle</cluster.libraries>
+    <cluster.libraries>org.apache.ratis,org.bouncycastle,org.conscrypt</cluster.libraries>
   </properties>
   <dependencies>
     <dependency>

@@ -1,5 +1,6 @@
 package io.lumeo.server;
 
+import io.lumeo.cli.operations.WarmUp;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -28,6 +29,8 @@ final class TrainingOfClusterLists {
         "client status",
         "client rules",
         "access-key list");
+    WarmUp.withSystemIn(Path.of(arguments[0]))
+        .commands(Training.silent(), "volume list", "snapshot list", "forecast", "cluster status");
     Main.main(new String[] {"ls", "--dir", arguments[0]});
   }
 }

@@ -51,6 +51,7 @@ final class TrainingOfLists {
     Training.runOn(served.resolve(UNSERVED), "retention explain");
     WarmUp.in(served)
         .commands(Training.silent(), "host show", "host usage", "volume list", "forecast");
+    WarmUp.withSystemIn(served).commands(Training.silent(), "volume list", "forecast");
     // Once by the real entry: a class that the cache lacks is searched for in the archives.
     Main.main(new String[] {"ls", "--dir", served.toString()});
   }

@@ -166,6 +166,10 @@ class ScriptsIT {
     assertThat(run(lumeo, root(), "cluster", "nodes").stdout()).contains("/cluster-lists-25");
     assertThat(run(lumeo, root(), "client", "list").stdout()).contains("/cluster-lists-25");
     assertThat(run(lumeo, root(), "ls", "--dir", cluster).stdout()).contains("/cluster-lists-25");
+    assertThat(run(lumeo, root(), "ls", cluster + ":").stdout()).contains("/cluster-lists-25");
+    var hosts = Files.writeString(scratch.resolve("hosts.yaml"), "hosts: [{kind: cluster}]");
+    assertThat(run(lumeo, root(), "ls", "--config", hosts).stdout())
+        .contains("/cluster-lists-25", "-Dlumeo.boringssl=true");
     assertThat(run(lumeo, root(), "ls", "--dir", scratch).stdout()).contains("/lists-25");
     assertThat(run(lumeo, root(), "cluster", "rebalance").stdout()).doesNotContain("lists-25");
   }

@@ -36,12 +36,12 @@ public final class WarmUp {
   private final CountDownLatch polls = new CountDownLatch(POLLS);
   private final ProcessEnvironment environment;
 
-  private WarmUp(Path folder) throws IOException {
-    this.folder = folder;
+  private WarmUp(Path directory, Map<String, String> variables) throws IOException {
+    this.folder = Files.createDirectories(directory.resolve("rehearsal"));
     var host = new Answers(recorded(), polls);
     this.environment =
         new ProcessEnvironment(
-            _ -> Optional.empty(),
+            name -> Optional.ofNullable(variables.get(name)),
             folder.resolve("none.yaml"),
             folder.resolve("state"),
             new Connections() {
@@ -63,7 +63,12 @@ public final class WarmUp {
   ///
   /// @param directory of whom it may leave what it likes in a folder of its own; it is there
   public static WarmUp in(Path directory) throws IOException {
-    return new WarmUp(Files.createDirectories(directory.resolve("rehearsal")));
+    return new WarmUp(directory, Map.of());
+  }
+
+  /// Begins one whose commands find the pool or cluster in `directory` beside the recorded host.
+  public static WarmUp withSystemIn(Path directory) throws IOException {
+    return new WarmUp(directory, Map.of("LUMEO_DIR", directory.toString()));
   }
 
   /// Gives commands about the recorded host.

@@ -5,8 +5,10 @@ import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
-import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertificateNotYetValidException;
+import java.util.Locale;
 import java.util.Optional;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 
 /// What is at fault when a node cannot be reached.
@@ -27,8 +29,10 @@ enum Blame {
           case ConnectException _ -> PORT;
           case SocketTimeoutException _ when !connected -> FIREWALL;
           case SSLHandshakeException _ when isNotYetValid(failure) -> CLOCK;
-          case SSLHandshakeException _
-              when String.valueOf(failure.getMessage()).contains("certificate") ->
+          case SSLException _
+              when String.valueOf(failure.getMessage())
+                  .toLowerCase(Locale.ROOT)
+                  .contains("certificate") ->
               CERTIFICATE;
           default -> null;
         });
@@ -50,8 +54,8 @@ enum Blame {
 
   private static boolean isNotYetValid(Throwable failure) {
     for (var cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof CertPathValidatorException refusal) {
-        return refusal.getReason() == CertPathValidatorException.BasicReason.NOT_YET_VALID;
+      if (cause instanceof CertificateNotYetValidException) {
+        return true;
       }
     }
     return false;

@@ -1,0 +1,114 @@
+package io.lumeo.cluster.network;
+
+import static io.lumeo.cluster.network.Nodes.HANG;
+import static io.lumeo.cluster.network.Nodes.failureOf;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Peer.Role;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// A client accepts and refuses the same, and blames the same, with either implementation.
+@ParameterizedClass
+@ValueSource(strings = {"SunJSSE", "Conscrypt"})
+class CryptographyTest {
+  private static final DatanodeRequest.Ping PING = new DatanodeRequest.Ping(null);
+
+  @TempDir Path dir;
+  private final String provider;
+  private final Cryptography cryptography;
+  private Nodes nodes;
+
+  CryptographyTest(String provider) {
+    this.provider = provider;
+    this.cryptography = provider.equals("Conscrypt") ? Cryptography.boringSsl() : Cryptography.JDK;
+  }
+
+  @BeforeEach
+  void start() throws IOException {
+    nodes = new Nodes(dir);
+    nodes.enroll(Role.GATEWAY, "client");
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    nodes.close();
+  }
+
+  @Test
+  void aNodeOfTheClusterAnswers() throws Exception {
+    assertThat(cryptography.tls().getProvider().getName()).isEqualTo(provider);
+    var address = serve(nodes.enroll(Role.DATANODE, "d1"));
+    assertThat(nodes.network(client()).call(address, PING, HANG).join()).isEqualTo(Done.DONE);
+  }
+
+  @Test
+  void aNodeOfAnotherClusterIsRefused() throws IOException {
+    try (var others = new Nodes(dir.resolve("others"))) {
+      assertThat(refusalOf(others.enroll(Role.DATANODE, "d1")))
+          .contains("not of this cluster", "check the certificate");
+    }
+  }
+
+  @Test
+  void aForeignCertificateIsRefusedBesideOurAuthoritys() throws IOException {
+    try (var others = new Nodes(dir.resolve("others"))) {
+      var chain =
+          new X509Certificate[] {
+            others.enroll(Role.MASTER, "m1").keyManager().getCertificateChain("0")[0],
+            client().keyManager().getCertificateChain("0")[1]
+          };
+      assertThatThrownBy(() -> client().trustManager().checkServerTrusted(chain, "EC"))
+          .isInstanceOf(CertificateException.class)
+          .hasMessageContaining("not signed by this cluster");
+    }
+  }
+
+  @Test
+  void aCertificateOutsideItsDatesIsRefused() throws IOException {
+    assertThat(refusalOf(issued("old", Duration.ofDays(-400))))
+        .contains("compare the clocks", "check the certificate");
+    assertThat(refusalOf(issued("early", Duration.ofDays(30)))).contains("check the clock:");
+  }
+
+  @Test
+  void aKeyThatIsNotTheCertificatesIsDamage() throws IOException {
+    var file = dir.resolve("client").resolve(CredentialsFolder.NODE);
+    Files.writeString(file, Pem.of(Pem.newKeyPair().getPrivate()) + Files.readString(file));
+    assertThatThrownBy(this::client).hasMessageContaining("the key is not that of the certificate");
+  }
+
+  private Credentials client() throws IOException {
+    return Credentials.load(dir.resolve("client"), cryptography);
+  }
+
+  private Credentials issued(String id, Duration fromNow) throws IOException {
+    return nodes.authority.enroll(
+        new Peer(Role.DATANODE, id), dir.resolve(id), Instant.now().plus(fromNow));
+  }
+
+  private String serve(Credentials node) throws IOException {
+    return Nodes.address(nodes.listen(node, 0, (_, _) -> completedFuture(Done.DONE)));
+  }
+
+  private String refusalOf(Credentials node) throws IOException {
+    return String.valueOf(
+        failureOf(nodes.network(client()).call(serve(node), PING, HANG)).getMessage());
+  }
+}
