@@ -87,6 +87,8 @@ export const en = {
     'hold.delete': 'Release a snapshot',
     'link.create': 'Make a sign-in link',
     'message.deliver': 'Send a message',
+    'migration.cancel': 'Cancel a migration',
+    'migration.finish': 'Finish a migration',
     'node.decommission': 'Decommission a node',
     'node.delete': 'Remove a node',
     'node.maintenance': 'Begin the maintenance of a node',

@@ -85,6 +85,8 @@ export const zh: Words = {
     'hold.delete': '释放快照',
     'link.create': '创建登录链接',
     'message.deliver': '发送消息',
+    'migration.cancel': '取消迁移',
+    'migration.finish': '完成迁移',
     'node.decommission': '退役节点',
     'node.delete': '移除节点',
     'node.maintenance': '开始维护节点',

@@ -85,6 +85,7 @@ final class Shortcuts {
                   + " deleted";
           case "extend", "expand" ->
               "'lumeo volume resize' grows a volume, 'lumeo pool extend' a pool";
+          case "move", "migrate" -> "'lumeo migration start' moves a volume to another pool";
           case "schedule", "cron" -> "'lumeo policy add' takes snapshots by a schedule";
           case "start", "init" -> "'lumeo up' makes a pool and serves it";
           case "stop", "down" -> "Ctrl-C or SIGTERM stops 'lumeo up'";

@@ -11,6 +11,8 @@ import io.lumeo.agent.Workplace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Hook;
+import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.ForwardingSystem;
@@ -28,6 +30,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -310,6 +315,43 @@ class MigrationTest {
     assertThat(far.contents().volume(half)).get().matches(one -> !OwnTags.isArriving(one.tags()));
     assertThat(lag().copiedUpTo()).isNotNull();
     assertThat(lag().toCarryBytes()).isZero();
+  }
+
+  @Test
+  void withoutTheTargetOnlyAVolumeThatIsNotFencedIsGivenUp() throws Exception {
+    assertThat(isKilledAt(3)).isTrue();
+    far.unreliable(new Random(1), 1, Set.of(MemorySystem.Mishap.IS_NOT_REACHED));
+    assertThatThrownBy(() -> run().cancel()).hasMessageContaining("may be in use there");
+
+    near.apply(near.plan(new Change.Rename(home, "home")), Progress.none());
+
+    assertThat(run().cancel()).singleElement().asString().contains("snapshot prune far:move-");
+    assertThat(names(near)).containsExactly("home");
+  }
+
+  @Test
+  void theWayBackCarriesOnlyTheDifferenceAndIsResumed() throws Exception {
+    var moved = finish().volume();
+    far.overwrite(moved.uuid(), new Extent(MIB, MIB));
+    var snapshot = run().snapshot(Workplace.host(far), moved, "later", new TreeSet<>());
+    var pool = near.contents().pool("thin").orElseThrow().uuid();
+    var request = new CopyRequest(snapshot.uuid(), pool, "back", new TreeSet<>(), "back");
+    var copier =
+        new SnapshotCopier(
+            eventful(far), near, (on, change) -> on.apply(on.plan(change), Progress.none()));
+    event =
+        () -> {
+          throw new Killed();
+        };
+    untilEvent = 0;
+    assertThatThrownBy(() -> copier.copy(request, Progress.none())).isInstanceOf(Killed.class);
+    var half = near.contents().volume("vg0/back").orElseThrow().uuid();
+
+    var copied = copier.copy(request, Progress.none());
+
+    assertThat(copied.volume()).isEqualTo(half);
+    assertThat(copied.carriedBytes()).isEqualTo(MIB);
+    assertThat(near.holdsSame(half, far, moved.uuid())).isTrue();
   }
 
   private MigrationLag lag() throws StorageFailure {
