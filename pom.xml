@@ -29,6 +29,7 @@
     <module>manage/copies</module>
     <module>manage/buckets</module>
     <module>manage/pools</module>
+    <module>manage/ceph</module>
     <module>manage/operations/state</module>
     <module>manage/operations/policies</module>
     <module>manage/operations/forecasts</module>
@@ -348,6 +349,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>pools</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>ceph</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -52,6 +52,11 @@
       <groupId>io.lumeo</groupId>
       <artifactId>lvm</artifactId>
     </dependency>
+    <!-- Found as a service provider. -->
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>ceph</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>policies</artifactId>

@@ -45,6 +45,11 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>ceph</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>testing</artifactId>
       <scope>test</scope>
     </dependency>

@@ -8,6 +8,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 
 /// Runs programs on another host, through the user's own `ssh`: with their `ssh_config`, keys,
 /// agent and jump hosts, as if they had typed it. One connection serves all commands for a while.
@@ -66,6 +68,20 @@ public final class SshCommands implements Commands, AutoCloseable {
               .formatted(folder));
     }
     return new SshCommands(destination, folder, List.of(), false);
+  }
+
+  /// The runtime folder of this user, which only its owner can put anything in.
+  ///
+  /// @param environment the variables of this process
+  public static Path usualFolder(Function<String, Optional<String>> environment) {
+    var ofSystem = Path.of("/run");
+    if (Files.isWritable(ofSystem)) {
+      return ofSystem.resolve("lumeo");
+    }
+    return environment
+        .apply("XDG_RUNTIME_DIR")
+        .map(folder -> Path.of(folder, "lumeo"))
+        .orElseGet(() -> Path.of(System.getProperty("user.home"), ".cache", "lumeo"));
   }
 
   /// The same, with more options for `ssh`, such as `-F` and a file or `-p` and a port.

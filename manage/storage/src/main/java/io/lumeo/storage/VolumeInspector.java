@@ -1,5 +1,7 @@
 package io.lumeo.storage;
 
+import org.jspecify.annotations.Nullable;
+
 /// Inspects the file systems of a volume that is served over NBD. A system that sees only bytes
 /// needs this host for it, which attaches the volume as a block device.
 @FunctionalInterface
@@ -11,6 +13,14 @@ public interface VolumeInspector {
   Inspection inspect(
       String inspection, String address, InspectionRequest request, Progress progress)
       throws StorageFailure;
+
+  /// The same on the host where a driver serves its volumes. Nothing is asked of it yet.
+  ///
+  /// @param destination as `ssh` knows the host; null for this one
+  /// @throws StorageFailure if that is no name of a host
+  default VolumeInspector on(@Nullable String destination, boolean sudo) throws StorageFailure {
+    return this;
+  }
 
   /// Removes what an interrupted inspection has left on the host.
   default void removeLeftover(String inspection) throws StorageFailure {}

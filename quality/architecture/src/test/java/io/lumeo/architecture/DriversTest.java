@@ -21,6 +21,11 @@ class DriversTest {
   }
 
   @Test
+  void nobodyKnowsCeph() {
+    onlyKnownTo("ceph\\..*", "ceph\\..*");
+  }
+
+  @Test
   void nobodyKnowsTheDriverOfOwnPools() {
     onlyKnownTo("pools.PoolSystem", DRIVERS + "|benchmarks\\..*");
   }

@@ -58,6 +58,7 @@ class LayersTest {
               entry("commands", Set.of()),
               entry("commands.helper", Set.of("commands")),
               entry("lvm", Set.of("storage", "commands")),
+              entry("ceph", Set.of("storage", "commands", "pools")),
               entry("copies", Set.of("storage")),
               entry("buckets", Set.of("copies", "storage")),
               entry("state", Set.of()),

@@ -195,7 +195,10 @@ public final class ConfiguredHosts {
       HostSettings settings, HostSettings.Provided provided, Commands commands, Path state)
       throws StorageFailure {
     var heard = new InstrumentedCommands(commands, environment.time());
-    var inspector = ServedVolumes.seenBy(heard, commands instanceof HelperCommands);
+    var inspector =
+        new AnyHostInspector(
+            ServedVolumes.seenBy(heard, commands instanceof HelperCommands),
+            environment.connections());
     var system =
         provided
             .driver()

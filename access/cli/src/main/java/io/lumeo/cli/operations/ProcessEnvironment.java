@@ -5,6 +5,7 @@ import io.lumeo.agent.Author;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.Variables;
+import io.lumeo.commands.SshCommands;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.state.Database;
@@ -44,7 +45,7 @@ public record ProcessEnvironment(
         environment,
         Path.of("/etc/lumeo/lumeo.yaml"),
         Path.of("/var/lib/lumeo"),
-        Connections.real(runtimeFolder(environment)),
+        Connections.real(SshCommands.usualFolder(environment)),
         TimeSource.system(),
         RandomGenerator.getDefault());
   }
@@ -134,17 +135,5 @@ public record ProcessEnvironment(
   /// The caller as the author of a change.
   Author byHand() throws IOException {
     return Author.byHand(actor(), author(), "local");
-  }
-
-  /// A folder that only its owner can put anything in.
-  private static Path runtimeFolder(Function<String, Optional<String>> environment) {
-    var ofSystem = Path.of("/run");
-    if (Files.isWritable(ofSystem)) {
-      return ofSystem.resolve("lumeo");
-    }
-    return environment
-        .apply("XDG_RUNTIME_DIR")
-        .map(folder -> Path.of(folder, "lumeo"))
-        .orElseGet(() -> Path.of(System.getProperty("user.home"), ".cache", "lumeo"));
   }
 }

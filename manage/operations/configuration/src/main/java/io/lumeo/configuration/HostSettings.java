@@ -3,6 +3,8 @@ package io.lumeo.configuration;
 import io.lumeo.storage.StorageDriver;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -157,7 +159,10 @@ public record HostSettings(String name, Location location) {
         section("pool", "A pool of Lumeo's own")
             .required("folder", Scalars.PATH, "the folder of the pool's files")
             .computed("location", values -> values.bind(LumeoPool.class)));
-    for (var driver : ServiceLoader.load(StorageDriver.class)) {
+    var drivers = new ArrayList<StorageDriver>();
+    ServiceLoader.load(StorageDriver.class).forEach(drivers::add);
+    drivers.sort(Comparator.comparing(StorageDriver::kind)); // whatever the class path's order
+    for (var driver : drivers) {
       if (sections.putIfAbsent(driver.kind(), section(driver)) != null) {
         throw new IllegalStateException(
             "two drivers are of kind '%s'; remove one".formatted(driver.kind()));

@@ -255,7 +255,7 @@ class ConfigurationReaderTest {
             "2:1: host: there is no such key here; did you mean 'hosts'?",
             "5:11: hosts[this host].name: 'this host' is not a name (letters, digits and . _ - +, a"
                 + " letter or digit first)",
-            "8:11: hosts[pool1].kind: expected one of lvm, pool, lumeofs and found the text 'pol'; did you"
+            "8:11: hosts[pool1].kind: expected one of lvm, pool, ceph, lumeofs and found the text 'pol'; did you"
                 + " mean 'pool'?",
             "9:5: hosts[2]: the key 'name' is missing: what the other sections call it",
             "10:13: hosts[2].folder: '/srv/../etc' has . or .. in it; write where it really is",

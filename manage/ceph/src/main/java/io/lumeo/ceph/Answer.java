@@ -1,0 +1,109 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// A value in the JSON that a program printed. Fields that it does not ask for are ignored, as
+/// every release adds some; one that it needs and misses is a failure, never a zero.
+///
+/// @param path where it is, for messages
+record Answer(String program, String path, @Nullable Object value) {
+  /// `rbd` prints the times of its zone, which is UTC for all commands, as `ctime` does.
+  private static final DateTimeFormatter CTIME =
+      DateTimeFormatter.ofPattern("EEE MMM ppd HH:mm:ss uuuu", Locale.ENGLISH);
+
+  static Answer parse(String program, String output) throws CommandFailed {
+    try {
+      return new Answer(program, "", output.isBlank() ? null : Json.readOutput(program, output));
+    } catch (InvalidJson e) {
+      throw new CommandFailed(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  Answer at(String field) {
+    return new Answer(program, path + "." + field, Json.at(value, field));
+  }
+
+  boolean isThere() {
+    return value != null;
+  }
+
+  /// The elements of an array; none if it is not there.
+  List<Answer> each() throws CommandFailed {
+    if (value == null) {
+      return List.of();
+    }
+    if (value instanceof List<?> elements) {
+      return elements.stream().map(element -> new Answer(program, path + "[]", element)).toList();
+    }
+    throw unexpected();
+  }
+
+  /// The field names of an object; none if it is not there.
+  List<String> names() {
+    return value instanceof Map<?, ?> fields
+        ? fields.keySet().stream().map(String::valueOf).toList()
+        : List.of();
+  }
+
+  String text() throws CommandFailed {
+    if (value instanceof String text) {
+      return text;
+    }
+    throw unexpected();
+  }
+
+  String textOr(String absent) throws CommandFailed {
+    return value == null ? absent : text();
+  }
+
+  long whole() throws CommandFailed {
+    return number().longValue();
+  }
+
+  double fraction() throws CommandFailed {
+    return number().doubleValue();
+  }
+
+  /// Some programs print a number as a text.
+  private Number number() throws CommandFailed {
+    return switch (value) {
+      case Number number -> number;
+      case String text when text.matches("\\d{1,18}") -> Long.valueOf(text);
+      case null, default -> throw unexpected();
+    };
+  }
+
+  /// `rbd` prints `"true"` where `ceph` prints `true`.
+  boolean isTrue() {
+    return String.valueOf(value).equals("true");
+  }
+
+  /// Empty for what was made before Ceph kept times.
+  Optional<Instant> time() throws CommandFailed {
+    try {
+      return textOr("").isEmpty()
+          ? Optional.empty()
+          : Optional.of(LocalDateTime.parse(text(), CTIME).toInstant(ZoneOffset.UTC));
+    } catch (DateTimeParseException _) {
+      throw unexpected();
+    }
+  }
+
+  private CommandFailed unexpected() {
+    return new CommandFailed(
+        "the answer of %s is not understood at '%s'; Lumeo knows Ceph 16 to 18"
+            .formatted(program, path));
+  }
+}

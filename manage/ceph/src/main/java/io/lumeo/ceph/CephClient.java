@@ -1,0 +1,172 @@
+package io.lumeo.ceph;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Commands;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.AlreadyExists;
+import io.lumeo.storage.StorageFailure.Busy;
+import io.lumeo.storage.StorageFailure.Cancelled;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageFailure.Denied;
+import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageFailure.OutOfSpace;
+import io.lumeo.storage.StorageFailure.TimedOut;
+import io.lumeo.storage.StorageFailure.Unreachable;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// Runs Ceph's programs on one host, and turns their failures into those of the model. Safe for use
+/// by several threads.
+record CephClient(Commands commands, CephSettings settings) {
+  /// For what passes over a whole image.
+  static final Duration LONG = Duration.ofHours(24);
+
+  /// Without a limit, a client looks for its monitors for five minutes.
+  private static final int CONNECT_SECONDS = 15;
+
+  /// Ceph quotes the line of a keyring that it cannot read.
+  private static final Pattern KEY = Pattern.compile("AQ[A-Za-z0-9+/]{20,}={0,2}");
+
+  /// `(2) No such file or directory` of `rbd` and `rados`, `[errno 13]` of `ceph`.
+  private static final Pattern ERRNO = Pattern.compile(": \\((\\d{1,3})\\) |\\[errno (\\d{1,3})]");
+
+  List<String> rbd(String... arguments) {
+    return line("rbd", "--client-mount-timeout=" + CONNECT_SECONDS, arguments);
+  }
+
+  List<String> ceph(String... arguments) {
+    return line("ceph", "--connect-timeout=" + CONNECT_SECONDS, arguments);
+  }
+
+  List<String> rados(String pool, String namespace, String... arguments) {
+    var all = new ArrayList<>(List.of("--pool", pool));
+    if (!namespace.isEmpty()) {
+      all.addAll(List.of("--namespace", namespace));
+    }
+    all.addAll(List.of(arguments));
+    return line("rados", "--client-mount-timeout=" + CONNECT_SECONDS, all.toArray(String[]::new));
+  }
+
+  private List<String> line(String program, String patience, String... arguments) {
+    var line = new ArrayList<>(List.of(program, patience));
+    settings.identity().forEach((option, value) -> line.addAll(List.of("--" + option, value)));
+    line.addAll(List.of(arguments));
+    return List.copyOf(line);
+  }
+
+  /// A command as a person is to type it.
+  String typed(String program, String arguments) {
+    var line = new ArrayList<String>();
+    if (!settings.client().isEmpty()) {
+      line.addAll(List.of("ssh", settings.client()));
+    }
+    if (settings.sudo()) {
+      line.add("sudo");
+    }
+    line.add(program);
+    settings.identity().forEach((option, value) -> line.addAll(List.of("--" + option, value)));
+    return Command.of(line) + " " + arguments;
+  }
+
+  /// The command that asks for an answer in JSON.
+  static Command query(List<String> line) {
+    return Command.of(Stream.concat(line.stream(), Stream.of("--format", "json")).toList());
+  }
+
+  Answer ask(List<String> line) throws StorageFailure {
+    return ask(query(line));
+  }
+
+  Answer ask(Command query) throws StorageFailure {
+    return Answer.parse(query.program(), expectSuccess(query));
+  }
+
+  /// The same host with these commands prefetched; see [Commands#ahead].
+  CephClient ahead(List<Command> batch) throws StorageFailure {
+    return call(() -> new CephClient(commands.ahead(batch), settings));
+  }
+
+  /// Runs it, whatever its exit status.
+  CommandResult run(Command command) throws StorageFailure {
+    return call(() -> commands.run(command));
+  }
+
+  /// Its output; another status than 0, or more output than allowed, is a failure.
+  String expectSuccess(Command command) throws StorageFailure {
+    var result = run(command);
+    if (!result.succeeded()) {
+      throw failed(command, result);
+    }
+    if (result.truncated()) {
+      throw new CommandFailed(
+          "%s on %s wrote more than %d bytes"
+              .formatted(command.program(), commands.host(), command.outputLimitBytes()));
+    }
+    return result.stdout();
+  }
+
+  StorageFailure failed(Command command, CommandResult result) {
+    var message =
+        "%s on %s ended with status %d: %s"
+            .formatted(
+                command.inShort(),
+                commands.host(),
+                result.exit(),
+                KEY.matcher(result.complaint()).replaceAll("…"));
+    return switch (errno(result)) {
+      case 1, 13 ->
+          new Denied("%s; check the user, its keyring and its capabilities".formatted(message));
+      case 2 ->
+          result.stderr().contains("keyring")
+              ? new Denied(
+                  "%s; check the user, its keyring and its capabilities".formatted(message))
+              : new NotFound(message);
+      case 16 -> new Busy(message);
+      case 17 -> new AlreadyExists(message);
+      case 28, 122 -> new OutOfSpace(message, 0);
+      case 110 ->
+          new Unreachable(
+              "%s; see whether most monitors are up, and can be reached from there"
+                  .formatted(message));
+      default -> new CommandFailed(message);
+    };
+  }
+
+  private static int errno(CommandResult result) {
+    if (result.complaint().equals("timed out")) {
+      return 110;
+    }
+    return ERRNO
+        .matcher(result.stderr())
+        .results()
+        .reduce((_, last) -> last)
+        .map(found -> Integer.parseInt(Objects.requireNonNullElse(found.group(1), found.group(2))))
+        .orElse(0);
+  }
+
+  private interface Call<T> {
+    T make() throws CommandFailure, InterruptedException;
+  }
+
+  private <T> T call(Call<T> call) throws StorageFailure {
+    try {
+      return call.make();
+    } catch (CommandFailure e) {
+      var message = String.valueOf(e.getMessage());
+      throw switch (e) {
+        case CommandFailure.NotStarted _ -> new CommandFailed(message, e);
+        case CommandFailure.TimedOut _, CommandFailure.Stuck _ -> new TimedOut(message);
+        case CommandFailure.Unreachable _ -> new Unreachable(message, e);
+      };
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new Cancelled("a command on %s was interrupted".formatted(commands.host()));
+    }
+  }
+}

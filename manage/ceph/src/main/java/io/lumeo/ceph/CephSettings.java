@@ -1,0 +1,86 @@
+package io.lumeo.ceph;
+
+import io.lumeo.commands.Commands;
+import io.lumeo.commands.LocalCommands;
+import io.lumeo.commands.SshCommands;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.InvalidArgument;
+import io.lumeo.storage.VolumeInspector;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/// The options of one cluster. They say where a key is and never what it is, so no key can reach an
+/// argument, a log or a record. Each text is empty if it is not given.
+///
+/// @param client the ssh destination of the host that runs the programs
+/// @param pools their names; empty for all that are marked for RBD
+record CephSettings(
+    String client, boolean sudo, String conf, String user, String keyring, List<String> pools) {
+  private static final String PATH = "/[\\w./+@-]+";
+
+  /// @throws InvalidArgument without the wrong value, which may be a key
+  static CephSettings of(String system, Map<String, String> options) throws InvalidArgument {
+    var forms =
+        Map.of(
+            "client",
+            "\\w\\S*",
+            "privileges",
+            "sudo",
+            "conf",
+            PATH,
+            "user",
+            "\\w[\\w.-]*",
+            "keyring",
+            PATH,
+            "pools",
+            "[^,/@]+(,[^,/@]+)*");
+    for (var option : options.entrySet()) {
+      if (!option.getValue().matches(forms.getOrDefault(option.getKey(), ".*"))) {
+        throw new InvalidArgument(
+            "the option '%s' of %s is wrong; give %s"
+                .formatted(
+                    option.getKey(), system, new CephDriver().options().get(option.getKey())));
+      }
+    }
+    return new CephSettings(
+        options.getOrDefault("client", ""),
+        options.containsKey("privileges"),
+        options.getOrDefault("conf", ""),
+        options.getOrDefault("user", ""),
+        options.getOrDefault("keyring", ""),
+        Stream.of(options.getOrDefault("pools", "").split(",", -1))
+            .map(String::strip)
+            .filter(name -> !name.isEmpty())
+            .toList());
+  }
+
+  Commands commands() throws InvalidArgument {
+    if (client.isEmpty()) {
+      return sudo ? LocalCommands.throughSudo() : LocalCommands.direct();
+    }
+    try {
+      var ssh =
+          SshCommands.to(
+              client, SshCommands.usualFolder(name -> Optional.ofNullable(System.getenv(name))));
+      return sudo ? ssh.throughSudo() : ssh;
+    } catch (IllegalArgumentException e) {
+      throw new InvalidArgument(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /// Volumes are looked into where Ceph's programs run.
+  VolumeInspector inspector(VolumeInspector here) throws StorageFailure {
+    return client.isEmpty() && !sudo ? here : here.on(client.isEmpty() ? null : client, sudo);
+  }
+
+  /// Those that are given, by the names that Ceph's programs and QEMU have for them.
+  SortedMap<String, String> identity() {
+    var given = new TreeMap<>(Map.of("conf", conf, "id", user, "keyring", keyring));
+    given.values().removeIf(String::isEmpty);
+    return given;
+  }
+}

@@ -1,0 +1,244 @@
+package io.lumeo.ceph;
+
+import io.lumeo.commands.Command;
+import io.lumeo.storage.Draft;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.PlanId;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StepFailed;
+import io.lumeo.storage.StepRunner;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Busy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Runs the steps of one plan. For one thread.
+///
+/// Listing a namespace opens every image in it. So a new plan, which was just drafted again, goes
+/// by exit statuses, and lists only after a failure; one that was cut lists before every step.
+final class CephStepRunner implements StepRunner<Step> {
+  /// File systems are frozen for no longer.
+  private static final Duration AT_ONCE = Duration.ofMinutes(1);
+
+  private final CephClient client;
+  private final CephReader reader;
+  private final Draft<Step> draft;
+  private final boolean isResumed;
+  private final List<String> effects = new ArrayList<>();
+  private Listing listing;
+
+  CephStepRunner(
+      CephClient client, CephReader reader, Listing listing, Draft<Step> draft, boolean isResumed) {
+    this.client = client;
+    this.reader = reader;
+    this.listing = listing;
+    this.draft = draft;
+    this.isResumed = isResumed;
+  }
+
+  @Override
+  public void look() throws StorageFailure {
+    listing = reader.list(listing.namespace());
+  }
+
+  @Override
+  public boolean isRepeated(Step step) {
+    return step.action() == Step.Action.ROLL_BACK || step.action() == Step.Action.REPEATABLE;
+  }
+
+  @Override
+  public boolean canBeTakenBack(Step step) {
+    return !step.undo().isEmpty();
+  }
+
+  @Override
+  public boolean isToBeEnded(Step step) {
+    return step.action() == Step.Action.ROLL_BACK;
+  }
+
+  @Override
+  public boolean isDone(Step step) {
+    var item = find(step);
+    return switch (step.action()) {
+      case MAKE -> item.isPresent();
+      case LABEL -> item.filter(it -> Json.text(it.label()).equals(step.value())).isPresent();
+      case RENAME ->
+          step.key().isEmpty()
+              ? item.isEmpty() && listing.byPath(step.value()).isPresent()
+              : item.filter(it -> it.path().equals(step.value())).isPresent();
+      case RESIZE -> item.filter(it -> it.sizeBytes() == Long.parseLong(step.value())).isPresent();
+      case PROTECT ->
+          item.filter(
+                  it -> it.tags().contains(Item.PROTECTED) == Boolean.parseBoolean(step.value()))
+              .isPresent();
+      case RESTORE -> item.filter(it -> !it.image().inCephsTrash()).isPresent();
+      case REMOVE -> item.isEmpty();
+      // That snapshots are of one instant can only be seen at that instant.
+      case SNAPSHOT_AT_ONCE, ROLL_BACK, REPEATABLE -> false;
+    };
+  }
+
+  @Override
+  public boolean isToBeSeen(Step step) {
+    return step.action() == Step.Action.SNAPSHOT_AT_ONCE
+        ? !taken(step).isEmpty()
+        : isToBeEnded(step) || isDone(step);
+  }
+
+  private List<String> taken(Step step) {
+    return step.paths().stream().filter(path -> listing.byPath(path).isPresent()).toList();
+  }
+
+  private Optional<Item> find(Step step) {
+    return step.key().isEmpty() ? listing.byPath(step.path()) : listing.byKey(step.key());
+  }
+
+  @Override
+  public boolean isMoot() {
+    var keys = draft.steps().stream().map(Step::key).filter(key -> !key.isEmpty()).toList();
+    return !keys.isEmpty() && keys.stream().allMatch(key -> listing.byKey(key).isEmpty());
+  }
+
+  /// Commands go by names, which may be another image's by now; and it may be held or in use.
+  @Override
+  public Optional<String> hindrance(Step step) throws StorageFailure {
+    if (!isResumed || step.key().isEmpty()) {
+      return Optional.empty();
+    }
+    look();
+    var item =
+        find(step)
+            .filter(it -> step.action() == Step.Action.LABEL || it.path().equals(step.path()));
+    if (item.isEmpty()) {
+      return Optional.of("'%s' was renamed or removed".formatted(step.path()));
+    }
+    if (step.action() == Step.Action.REMOVE && OwnTags.isHeld(item.get().tags())) {
+      return Optional.of("'%s' is held now".formatted(step.path()));
+    }
+    if (step.action() == Step.Action.ROLL_BACK && !reader.watchers(item.get()).isEmpty()) {
+      return Optional.of("'%s' is in use".formatted(step.path()));
+    }
+    return Optional.empty();
+  }
+
+  @Override
+  public void run(Step step, Progress progress) throws StepFailed, StorageFailure {
+    if (isResumed && step.action() == Step.Action.ROLL_BACK) {
+      keepWhatIsThere(step);
+    }
+    var command = command(step, step.arguments());
+    if (step.action() == Step.Action.SNAPSHOT_AT_ONCE) {
+      command =
+          command
+              .within(AT_ONCE)
+              .reading(
+                  step.paths().stream()
+                      .map(path -> spec(path) + "\n")
+                      .collect(Collectors.joining()));
+    }
+    var result = client.run(command);
+    if (!result.succeeded()) {
+      throw new StepFailed(client.failed(command, result));
+    }
+    if (step.action() == Step.Action.SNAPSHOT_AT_ONCE) {
+      checkOneInstant(step);
+    } else if (step.action() == Step.Action.REMOVE && !step.key().isEmpty()) {
+      forget(step.key());
+    }
+  }
+
+  /// The rollback may have ended after Lumeo did, and the image been used since.
+  private void keepWhatIsThere(Step step) throws StorageFailure {
+    var path = step.path() + "@lumeo-before-finish-" + new PlanId(draft.plan().id()).brief();
+    if (listing.byPath(path).isEmpty()) {
+      client.expectSuccess(Command.of(client.rbd("snap", "create", "--no-progress", spec(path))));
+    }
+    effects.add(
+        "what the image held before the rollback was finished is kept in %s".formatted(spec(path)));
+  }
+
+  private void checkOneInstant(Step step) throws StepFailed, StorageFailure {
+    int last = step.paths().size() - 1;
+    for (var path : step.paths().subList(Math.min(Integer.parseInt(step.value()), last), last)) {
+      var names = path.split("@", 2);
+      if (!reader.isUnchangedSince(listing.namespace(), names[0], names[1])) {
+        throw new StepFailed(
+            new Busy(
+                "'%s' was written while the snapshots were taken, so they are not of one instant; freeze it where it is used, as a policy's hooks can"
+                    .formatted(names[0])));
+      }
+    }
+  }
+
+  /// Ids never come back, so a label that stays does no harm. A full pool would wait.
+  private void forget(String key) throws StorageFailure {
+    var namespace = listing.namespace();
+    boolean isLabelled =
+        listing.byKey(key).filter(item -> !item.label().equals(Label.NONE)).isPresent();
+    if (isLabelled && !namespace.pool().isFull()) {
+      var _ =
+          client.run(
+              Command.of(
+                  client.rados(
+                      namespace.pool().name(), namespace.name(), "rmomapkey", Label.OBJECT, key)));
+    }
+  }
+
+  @Override
+  public void takeBack(Step step) throws StorageFailure {
+    if (step.action() != Step.Action.SNAPSHOT_AT_ONCE) {
+      client.expectSuccess(command(step, step.undo()));
+      return;
+    }
+    for (var path : taken(step)) {
+      client.expectSuccess(
+          Command.of(Stream.concat(step.undo().stream(), Stream.of(spec(path))).toList()));
+    }
+  }
+
+  private Command command(Step step, List<String> arguments) throws StorageFailure {
+    var line = new ArrayList<>(arguments);
+    if (line.contains(Step.NEW_KEY)) {
+      line.set(line.indexOf(Step.NEW_KEY), keyOfNew(step.path()));
+    }
+    return switch (step.action()) {
+      case REMOVE, RESIZE, ROLL_BACK, REPEATABLE -> Command.of(line).within(CephClient.LONG);
+      default -> Command.of(line);
+    };
+  }
+
+  private String keyOfNew(String path) throws StorageFailure {
+    var names = path.split("@", 2);
+    var id = client.ask(client.rbd("info", spec(names[0]))).at("id").text();
+    if (names.length == 1) {
+      return id;
+    }
+    for (var row : client.ask(client.rbd("snap", "ls", spec(names[0]))).each()) {
+      if (row.at("name").text().equals(names[1])) {
+        return id + "." + row.at("id").whole();
+      }
+    }
+    throw Listing.gone(path, listing.namespace().spec());
+  }
+
+  private String spec(String path) {
+    return listing.namespace().spec(path);
+  }
+
+  /// A draft knows the uuids of what it makes.
+  @Override
+  public Collection<String> made() {
+    return List.of();
+  }
+
+  @Override
+  public List<String> effects() {
+    return effects;
+  }
+}

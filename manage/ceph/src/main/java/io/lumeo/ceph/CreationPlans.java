@@ -1,0 +1,233 @@
+package io.lumeo.ceph;
+
+import io.lumeo.pools.PoolInspections;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.Words;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Plans that make something: images, snapshots, clones, and copies from other systems.
+record CreationPlans(Drafting draft, Witness witness) {
+  /// Runs its arguments while the file system of the first is frozen. It thaws that however they
+  /// end, and also if Lumeo is killed or the connection is lost; but not if somebody else froze it.
+  static final String FROZEN =
+      """
+      m=$1; shift; trap 'exit 1' HUP INT PIPE TERM; trap 'fsfreeze --unfreeze "$m"' EXIT; \
+      if ! e=$(fsfreeze --freeze "$m" 2>&1); then trap - EXIT; \
+      case $e in *busy) ;; *) echo "$e" >&2; exit 1;; esac; fi; "$@"\
+      """;
+
+  void volume(Change.CreateVolume change) throws StorageFailure {
+    if (change.keyFile() != null
+        || change.externalOrigin() != null
+        || isQuota(change.quotaBytes())) {
+      throw unsupportedAttribute();
+    }
+    OwnTags.checkOfNew(change.tags());
+    var label = draft.newLabel(change.name(), change.tags(), null);
+    var path = draft.temporaryName();
+    create(path, change.name(), change.sizeBytes());
+    draft.publish(path, change.name(), label);
+  }
+
+  private void create(String path, String name, long sizeBytes) throws StorageFailure {
+    Drafting.checkSize(sizeBytes);
+    var size = Words.bytes(sizeBytes);
+    draft.make(
+        "make volume '%s' of %s".formatted(name, size),
+        path,
+        draft.client().rbd("create", "--size", sizeBytes + "B", draft.spec(path)));
+    draft.expect("an empty volume '%s' of %s", name, size);
+  }
+
+  /// A snapshot that a plan is to take.
+  private record Wanted(Item image, String path, String name, Label label) {}
+
+  void snapshots(List<Change.CreateSnapshot> changes) throws StorageFailure {
+    var all = new ArrayList<Wanted>();
+    for (var change : changes) {
+      if (change.store() != null) {
+        throw new Unsupported(
+            "the snapshots of Ceph are thin and need no store; leave the store's size out");
+      }
+      OwnTags.checkOfNew(change.tags());
+      var image = draft.writable(change.volume());
+      all.add(
+          new Wanted(
+              image,
+              temporarySnapshot(image),
+              change.name(),
+              draft.newLabel(change.name(), change.tags(), image.uuid())));
+      draft.expect("a snapshot '%s' of '%s'", change.name(), image.name());
+    }
+    if (changes.stream().anyMatch(change -> !change.readOnly())) {
+      draft.note("nobody can write to a snapshot of Ceph; make a clone of it for that");
+    }
+    if (all.size() == 1) {
+      take(all.getFirst().image(), all.getFirst().path(), all.getFirst().name());
+    } else {
+      takeAtOnce(all);
+    }
+    all.forEach(one -> draft.publish(one.path(), one.name(), one.label()));
+  }
+
+  private String temporarySnapshot(Item image) throws Refused {
+    var _ = image.spec();
+    return image.path() + "@" + draft.temporaryName();
+  }
+
+  private void take(Item image, String path, String name) {
+    draft.make(
+        "take snapshot '%s' of '%s'".formatted(name, image.name()),
+        path,
+        draft.client().rbd("snap", "create", "--no-progress", draft.spec(path)));
+  }
+
+  /// Ceph's group snapshots cannot be cloned before release 19, so these are ordinary ones, taken
+  /// one after another. They are of one instant if no image but the last is written meanwhile.
+  /// Those that are mounted here are frozen; the others are compared afterwards, and one that is in
+  /// use comes last.
+  private void takeAtOnce(List<Wanted> all) throws StorageFailure {
+    var frozen = new ArrayList<String>();
+    var others = new ArrayDeque<String>();
+    var line = new ArrayList<String>();
+    for (var one : all) {
+      var mountPoint = witness.mountPoint(one.image());
+      if (mountPoint.isPresent()) {
+        frozen.add(one.path());
+        line.addAll(List.of("sh", "-c", FROZEN, "frozen", mountPoint.get()));
+        draft.note("the file system at %s is frozen meanwhile", mountPoint.get());
+      } else if (witness.user(one.image()).isPresent()) {
+        others.addLast(one.path());
+      } else {
+        others.addFirst(one.path());
+      }
+    }
+    line.addAll(List.of("xargs", "--delimiter=\\n", "--max-args=1"));
+    line.addAll(draft.client().rbd("snap", "create", "--no-progress"));
+    if (!frozen.isEmpty()) {
+      line.add("--skip-quiesce"); // the hook of rbd-nbd would freeze them again
+    }
+    var paths = Stream.concat(frozen.stream(), others.stream()).toList();
+    draft.step(
+        "take %d snapshots at one instant".formatted(all.size()),
+        new Step(
+            Step.Action.SNAPSHOT_AT_ONCE,
+            paths,
+            "",
+            Integer.toString(frozen.size()),
+            line,
+            draft.client().rbd("snap", "rm", "--no-progress")));
+  }
+
+  void cloneOf(Change.CreateClone change) throws StorageFailure {
+    if (isQuota(change.quotaBytes())) {
+      throw unsupportedAttribute();
+    }
+    if (!PoolInspections.isOfInspection(change)) {
+      OwnTags.checkOfNew(change.tags());
+    }
+    var source = draft.usable(change.source());
+    var label = draft.newLabel(change.name(), change.tags(), source.uuid());
+    label.tags().add(OwnTags.CLONE);
+    var path = draft.temporaryName();
+    if (source.isSnapshot()) {
+      share(source, source.spec(), path, change.name());
+      draft.publish(path, change.name(), label);
+    } else {
+      // Ceph clones only snapshots, and keeps a removed one for its clones.
+      var bridge = temporarySnapshot(source);
+      var from = draft.spec(bridge);
+      take(source, bridge, bridge.substring(bridge.indexOf('@') + 1));
+      share(source, from, path, change.name());
+      draft.publish(path, change.name(), label);
+      draft.step(
+          "remove '%s' for good".formatted(bridge),
+          new Step(
+              Step.Action.REMOVE,
+              List.of(bridge),
+              "",
+              "",
+              Drafting.removal(draft.client(), from),
+              List.of()));
+    }
+    draft.expect("a writable clone '%s' of '%s'", change.name(), source.name());
+  }
+
+  /// Clones of format 2 need no protected parent.
+  private void share(Item source, String from, String path, String name) {
+    draft.make(
+        "clone '%s' as '%s'".formatted(source.name(), name),
+        path,
+        draft.client().rbd("clone", "--rbd-default-clone-format=2", from, draft.spec(path)));
+  }
+
+  /// The copies of one volume are the snapshots of one hidden image, which receives the next. Only
+  /// if that no longer is what the base is does a clone of the base take its place.
+  void beginCopy(Change.BeginCopy change) throws StorageFailure {
+    OwnTags.checkOfNew(change.tags());
+    var made = draft.newLabel(change.name(), change.tags(), change.origin());
+    var label = new Label(made.tags(), made.uuid(), change.name(), made.createdAt(), false);
+    label
+        .tags()
+        .addAll(List.of(OwnTags.copy(change.snapshot()), OwnTags.created(change.createdAt())));
+    var path = "lumeo-copies-" + draft.id().brief();
+    if (change.base() == null) {
+      label.tags().add(OwnTags.arriving(null));
+      create(path, change.name(), change.sizeBytes());
+      draft.labelNew(path, change.name(), label);
+      return;
+    }
+    var base = draft.usable(change.base());
+    if (!base.isSnapshot()) {
+      throw new Refused(
+          "'%s' is no whole copy of a snapshot, so nothing can be built on it"
+              .formatted(base.name()));
+    }
+    var copied = OwnTags.copiedIn(base.tags());
+    label.tags().add(OwnTags.arriving(copied.orElse(base.uuid())));
+    var image = draft.listing().imageOf(base);
+    if (copied.isPresent() && Listing.isHidden(image) && witness.isImageStill(base)) {
+      draft.label(image, label);
+    } else {
+      share(base, base.spec(), path, change.name());
+      draft.labelNew(path, change.name(), label);
+    }
+    draft.expect(
+        "a volume '%s' that begins as '%s', which a copy is written to",
+        change.name(), base.name());
+  }
+
+  void completeCopy(Change.CompleteCopy change) throws StorageFailure {
+    var image = draft.usable(change.volume());
+    var tags = new TreeSet<>(image.label().tags());
+    if (!tags.removeIf(tag -> OwnTags.isArriving(List.of(tag)))) {
+      draft.note("'%s' is not about to become a copy", image.name());
+      return;
+    }
+    draft.claim(image.name(), image);
+    var path = temporarySnapshot(image);
+    take(image, path, image.name());
+    draft.publish(
+        path, image.name(), new Label(tags, image.uuid(), null, draft.id().moment(), false));
+    draft.label(image, Label.hiding(null));
+    draft.expect("'%s' is a snapshot, and nobody writes to it", image.name());
+  }
+
+  private static boolean isQuota(@Nullable Long bytes) {
+    return bytes != null && bytes != 0;
+  }
+
+  private static Unsupported unsupportedAttribute() {
+    return new Unsupported(
+        "Lumeo gives the images of Ceph no encryption, quota or external origin; leave that out");
+  }
+}

@@ -1,0 +1,167 @@
+package io.lumeo.ceph;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.lumeo.commands.Command;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.Channels;
+import java.nio.channels.Pipe;
+import java.util.Arrays;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+
+/// Reads an image forwards, from the output of `rbd export-diff`: no program of Ceph's reads a
+/// range of a snapshot. What the stream leaves out reads as zeroes. For one thread at a time.
+///
+/// @see <a href="https://docs.ceph.com/en/latest/dev/rbd-diff/">The format</a>
+final class DiffStream implements AutoCloseable {
+  static final byte[] BANNER = "rbd diff v1\n".getBytes(US_ASCII);
+  static final byte DATA = 'w';
+  static final byte ZEROES = 'z';
+  static final byte END = 'e';
+
+  /// An OSD that never answers must not hold a copy for a day.
+  private static final String PATIENCE = "--rados-osd-op-timeout=300";
+
+  private final Diffs.Range range;
+  private final Pipe pipe;
+  private final InputStream in;
+  private final FutureTask<String> export;
+
+  /// Nothing before it can be read any more.
+  private long position;
+
+  /// What is left of the record of data that the stream is in, as offsets of the image.
+  private long dataFrom;
+
+  private long dataEnd;
+
+  DiffStream(CephClient client, Diffs.Range range) throws StorageFailure {
+    this.range = range;
+    try {
+      pipe = Pipe.open();
+    } catch (IOException e) {
+      throw broken(e);
+    }
+    in = new BufferedInputStream(Channels.newInputStream(pipe.source()), 1 << 16);
+    var command =
+        Command.of(range.line(client, "export-diff", "-", "--no-progress", PATIENCE))
+            .within(CephClient.LONG.multipliedBy(7));
+    export =
+        new FutureTask<>(() -> {
+          try (var sink = pipe.sink()) {
+            return client.expectSuccess(command.to(sink));
+          }
+        });
+    Thread.ofPlatform().daemon().name("rbd export-diff").start(export);
+    try {
+      if (!Arrays.equals(in.readNBytes(BANNER.length), BANNER)) {
+        throw new EOFException("it is no diff");
+      }
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  /// Whether it is of that range and has not passed that offset.
+  boolean reaches(Diffs.Range wanted, long offset) {
+    return range.equals(wanted) && position <= offset;
+  }
+
+  /// Reads into an array that holds zeroes.
+  void read(long offset, byte[] target, int targetOffset, int lengthBytes) throws StorageFailure {
+    position = offset + lengthBytes;
+    try {
+      while (dataFrom < position) {
+        if (dataFrom == dataEnd) {
+          nextRecord();
+        } else if (dataFrom < offset) {
+          long skipped = Math.min(offset, dataEnd) - dataFrom;
+          in.skipNBytes(skipped);
+          dataFrom += skipped;
+        } else {
+          int length = (int) (Math.min(position, dataEnd) - dataFrom);
+          if (in.readNBytes(target, targetOffset + (int) (dataFrom - offset), length) < length) {
+            throw new EOFException("it ends too soon");
+          }
+          dataFrom += length;
+        }
+      }
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  private void nextRecord() throws IOException, StorageFailure {
+    byte tag = next(1).get();
+    switch (tag) {
+      case 'f', 't' -> in.skipNBytes(Integer.toUnsignedLong(next(Integer.BYTES).getInt()));
+      case 's' -> in.skipNBytes(Long.BYTES);
+      case DATA, ZEROES -> {
+        var header = next(2 * Long.BYTES);
+        long offset = header.getLong();
+        long end = offset + header.getLong();
+        if (offset < dataEnd || end < offset) {
+          throw Diffs.outOfOrder(range);
+        }
+        dataFrom = tag == DATA ? offset : end;
+        dataEnd = end;
+      }
+      case END -> {
+        dataFrom = Long.MAX_VALUE;
+        dataEnd = Long.MAX_VALUE;
+      }
+      default -> throw new IOException("it has a record of the kind " + tag);
+    }
+  }
+
+  private ByteBuffer next(int lengthBytes) throws IOException {
+    var bytes = in.readNBytes(lengthBytes);
+    if (bytes.length < lengthBytes) {
+      throw new EOFException("it ends too soon");
+    }
+    return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+  }
+
+  /// Why the program stopped, if it did; else what is wrong with its output.
+  private StorageFailure failure(IOException seen) {
+    try {
+      if (seen instanceof EOFException && in.read() < 0) {
+        export.get();
+      }
+      return broken(seen);
+    } catch (ExecutionException | IOException e) {
+      return e.getCause() instanceof StorageFailure failure ? failure : broken(seen);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      return broken(seen);
+    } finally {
+      close();
+    }
+  }
+
+  private StorageFailure broken(IOException cause) {
+    return new CommandFailed(
+        "the export of %s cannot be read: %s".formatted(range.spec(), cause.getMessage()), cause);
+  }
+
+  /// Ends the program.
+  @Override
+  public void close() {
+    position = Long.MAX_VALUE;
+    export.cancel(true);
+    try {
+      pipe.source().close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,153 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.Delta;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Cancelled;
+import io.lumeo.storage.StorageFailure.Unsupported;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Compares snapshots by `rbd diff`. No data travels.
+record Diffs(CephClient client) {
+  /// What `rbd export-diff` is to send.
+  ///
+  /// @param since the name of an older snapshot of the same image; empty for all that it holds
+  /// @param sinceId its id, as its name may become another's
+  record Range(String spec, String since, long sinceId) {
+    List<String> line(CephClient client, String verb, String... more) {
+      var line = new ArrayList<>(client.rbd(verb));
+      if (!since.isEmpty()) {
+        line.add("--from-snap=" + since);
+      }
+      line.add(spec);
+      line.addAll(List.of(more));
+      return line;
+    }
+  }
+
+  /// The smallest range that has all in which a snapshot differs from a base.
+  static Range range(Item snapshot, @Nullable Item base) throws StorageFailure {
+    var older = base != null && isOlder(base, snapshot) ? base.snapshot() : null;
+    return older == null
+        ? new Range(snapshot.spec(), "", 0)
+        : new Range(snapshot.spec(), older.name(), older.id());
+  }
+
+  private static boolean isOlder(Item one, Item other) {
+    return one.namespace().uuid().equals(other.namespace().uuid())
+        && one.image().id().equals(other.image().id())
+        && one.snapshot() != null
+        && (other.snapshot() == null || one.snapshot().id() < other.snapshot().id());
+  }
+
+  /// Ceph compares only with an older snapshot of the same image. Against any other base, all that
+  /// the snapshot holds counts as written, and all else that the base holds as emptied.
+  Delta delta(Item snapshot, @Nullable Item base) throws StorageFailure {
+    for (var item : base == null ? List.of(snapshot) : List.of(snapshot, base)) {
+      if (!item.isSnapshot()) {
+        throw new Unsupported(
+            "'%s' is no snapshot, and changes while it is compared; take one of it"
+                .formatted(item.name()));
+      }
+    }
+    var range = range(snapshot, base);
+    var own = diff(range, snapshot.sizeBytes());
+    if (!range.since().isEmpty()) {
+      return own;
+    }
+    var held =
+        base == null ? List.<Extent>of() : diff(range(base, null), snapshot.sizeBytes()).written();
+    return new Delta(own.written(), without(held, own.written()));
+  }
+
+  private Delta diff(Range range, long sizeBytes, String... options) throws StorageFailure {
+    var written = new ArrayList<Extent>();
+    var emptied = new ArrayList<Extent>();
+    var query =
+        CephClient.query(range.line(client, "diff", options))
+            .within(CephClient.LONG)
+            .keeping(1 << 30);
+    long end = 0;
+    for (var row : client.ask(query).each()) {
+      if (row.at("length").whole() > 0) {
+        var extent = new Extent(row.at("offset").whole(), row.at("length").whole());
+        if (extent.offset() < end) {
+          throw outOfOrder(range);
+        }
+        end = extent.end();
+        (row.at("exists").isTrue() ? written : emptied).add(extent);
+      }
+    }
+    return new Delta(Extent.tidy(written, sizeBytes), Extent.tidy(emptied, sizeBytes));
+  }
+
+  static Unsupported outOfOrder(Range range) {
+    return new Unsupported(
+        "rbd lists the parts of %s out of order, as it may for striped images; copy it with rbd"
+            .formatted(range.spec()));
+  }
+
+  /// What removing each snapshot of an image frees, in whole objects and so at most: what was
+  /// written before it and again after it.
+  List<SnapshotSpace> spaces(Listing listing, Item image, Progress progress) throws StorageFailure {
+    var line =
+        new ArrayList<>(
+            listing.all().stream()
+                .filter(it -> it.isSnapshot() && it.image().equals(image.image()))
+                .toList());
+    line.add(image);
+    var spaces = new ArrayList<SnapshotSpace>();
+    List<Extent> fresh = List.of();
+    List<Extent> held = List.of();
+    Item before = null;
+    for (var item : line) {
+      if (progress.isCancelled()) {
+        throw new Cancelled("counting was stopped; nothing is changed");
+      }
+      var delta = diff(range(item, before), item.sizeBytes(), "--whole-object");
+      var changed = new ArrayList<>(delta.written());
+      changed.addAll(delta.emptied());
+      changed.add(new Extent(item.sizeBytes(), Long.MAX_VALUE - item.sizeBytes()));
+      changed.sort(Comparator.comparingLong(Extent::offset));
+      var kept = without(held, changed);
+      if (before != null) {
+        spaces.add(
+            new SnapshotSpace(
+                before.uuid(),
+                Extent.sum(fresh) - Extent.sum(without(fresh, changed)),
+                Extent.sum(held) - Extent.sum(kept)));
+      }
+      fresh = delta.written();
+      held = Extent.tidy(Stream.concat(kept.stream(), fresh.stream()).toList(), item.sizeBytes());
+      before = item;
+    }
+    return spaces;
+  }
+
+  /// What is in `all` and not in `others`. Both are in ascending order.
+  static List<Extent> without(List<Extent> all, List<Extent> others) {
+    var rest = new ArrayList<Extent>();
+    int next = 0;
+    for (var extent : all) {
+      long at = extent.offset();
+      while (at < extent.end()) {
+        while (next < others.size() && others.get(next).end() <= at) {
+          next++;
+        }
+        long until =
+            next < others.size() ? Math.min(extent.end(), others.get(next).offset()) : extent.end();
+        if (until > at) {
+          rest.add(new Extent(at, until - at));
+        }
+        at = until == extent.end() ? until : others.get(next).end();
+      }
+    }
+    return rest;
+  }
+}

@@ -1,0 +1,80 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.Health;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.Words;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// How full and how well a cluster is: `ceph df` and `ceph health detail`.
+///
+/// @param spaces by the ids of the pools
+/// @param checks those that nobody has muted
+record Figures(Map<Long, Space> spaces, List<Check> checks) {
+  /// The checks that say that data has fewer replicas than it should, or none: the worst first.
+  private static final List<String> DEGRADING =
+      List.of("PG_AVAILABILITY", "OBJECT_UNFOUND", "PG_DAMAGED", "OSD_DOWN", "PG_DEGRADED");
+
+  /// @param storedBytes what clients have written, without replicas
+  /// @param availableBytes what they can write before the first OSD is full
+  record Space(long storedBytes, long availableBytes) {}
+
+  /// One of Ceph's health checks, in its own words.
+  record Check(String code, boolean isError, String summary, List<String> details) {}
+
+  static Figures of(Answer df, Answer health) throws StorageFailure {
+    var spaces = new HashMap<Long, Space>();
+    for (var pool : df.at("pools").each()) {
+      var stats = pool.at("stats");
+      spaces.put(
+          pool.at("id").whole(),
+          new Space(stats.at("stored").whole(), stats.at("max_avail").whole()));
+    }
+    var checks = new ArrayList<Check>();
+    for (var code : health.at("checks").names()) {
+      var check = health.at("checks").at(code);
+      var details = new ArrayList<String>();
+      for (var detail : check.at("detail").each()) {
+        details.add(detail.at("message").text());
+      }
+      if (!check.at("muted").isTrue()) {
+        checks.add(
+            new Check(
+                code,
+                check.at("severity").text().equals("HEALTH_ERR"),
+                check.at("summary").at("message").text(),
+                details));
+      }
+    }
+    return new Figures(spaces, checks);
+  }
+
+  /// A pool is as large as its quota, or as what it holds and can still take if that is less.
+  Usage usage(OsdMap.RadosPool pool) {
+    var space = spaces.getOrDefault(pool.id(), new Space(0, 0));
+    long room = space.storedBytes() + space.availableBytes();
+    long size = pool.quotaBytes() > 0 ? Math.min(pool.quotaBytes(), room) : room;
+    return new Usage(size, Math.min(size, space.storedBytes()));
+  }
+
+  Health health(OsdMap.RadosPool pool) {
+    if (pool.isFull()) {
+      return new Health(
+          Health.State.OUT_OF_SPACE,
+          pool.flags().contains("full_quota")
+              ? "the pool has reached its quota, and writes wait; raise it, or delete something"
+              : "an OSD of the pool is full, and writes wait; add an OSD, or delete something");
+    }
+    if (!spaces.containsKey(pool.id())) {
+      return new Health(Health.State.UNKNOWN, "no manager says how full the pool is");
+    }
+    return DEGRADING.stream()
+        .flatMap(code -> checks.stream().filter(check -> check.code().equals(code)))
+        .findFirst()
+        .map(check -> new Health(Health.State.DEGRADED, Words.printable(check.summary())))
+        .orElse(Health.ok());
+  }
+}

@@ -1,0 +1,76 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.StorageFailure;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+
+/// An RBD image with its snapshots, oldest first.
+///
+/// @param id Ceph's, which a rename keeps
+/// @param parent the spec of the snapshot that it is a clone of; empty if it is none
+/// @param locked whether a client holds a lock of it, as one that writes does
+/// @param inCephsTrash whether somebody has run `rbd trash mv`
+record Image(
+    String id,
+    String name,
+    long sizeBytes,
+    String parent,
+    boolean locked,
+    boolean inCephsTrash,
+    List<Snapshot> snapshots) {
+  /// @param id grows with time
+  record Snapshot(long id, String name, long sizeBytes, boolean isProtected) {}
+
+  /// The images of `rbd ls --long`, which has a row for each image and each snapshot. Those of
+  /// format 1, which have no id and which Ceph no longer makes, are left out.
+  static List<Image> of(Answer rows) throws StorageFailure {
+    var snapshots = new HashMap<String, List<Snapshot>>();
+    var heads = new ArrayList<Answer>();
+    for (var row : rows.each()) {
+      if (row.at("snapshot").isThere()) {
+        snapshots
+            .computeIfAbsent(row.at("image").text(), _ -> new ArrayList<>())
+            .add(
+                new Snapshot(
+                    row.at("snapshot_id").whole(),
+                    row.at("snapshot").text(),
+                    row.at("size").whole(),
+                    row.at("protected").isTrue()));
+      } else if (row.at("format").whole() > 1) {
+        heads.add(row);
+      }
+    }
+    var images = new ArrayList<Image>();
+    for (var row : heads) {
+      var name = row.at("image").text();
+      var own =
+          snapshots.getOrDefault(name, List.of()).stream()
+              .sorted(Comparator.comparingLong(Snapshot::id))
+              .toList();
+      images.add(
+          new Image(
+              row.at("id").text(),
+              name,
+              row.at("size").whole(),
+              parent(row.at("parent")),
+              row.at("lock_type").isThere(),
+              false,
+              own));
+    }
+    return images;
+  }
+
+  private static String parent(Answer parent) throws StorageFailure {
+    if (!parent.isThere()) {
+      return "";
+    }
+    var namespace = parent.at("pool_namespace").textOr("");
+    return parent.at("pool").text()
+        + (namespace.isEmpty() ? "/" : "/" + namespace + "/")
+        + parent.at("image").text()
+        + "@"
+        + parent.at("snapshot").text();
+  }
+}

@@ -1,0 +1,223 @@
+package io.lumeo.ceph;
+
+import io.lumeo.commands.Command;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.RunDigest;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.InvalidArgument;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.VolumeParts;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Parts of an image or snapshot as one run: read from `rbd export-diff`, written by `rbd
+/// import-diff`. For one thread at a time.
+final class ImageParts implements VolumeParts {
+  /// So much is gathered for one import.
+  private static final int IMPORT_BYTES = 32 << 20;
+
+  /// Prints the sum of `$1` zeroes, the pieces of objects that its input names, and `$2` zeroes.
+  /// The other arguments are `rados`. An object that cannot be fetched spoils the sum.
+  static final String SUM =
+      """
+      before=$1; behind=$2; shift 2; t=$(mktemp) || exit; trap 'rm -f "$t"' EXIT; \
+      { head -c "$before" /dev/zero; while read -r object at length; do \
+      [ "$object" = "${last-}" ] || { : >"$t"; "$@" get "$object" "$t" </dev/null || echo; last=$object; }; \
+      truncate --size=">$((at + length))" "$t"; \
+      dd if="$t" bs=1M iflag=skip_bytes,count_bytes skip="$at" count="$length" status=none; \
+      done; head -c "$behind" /dev/zero; } | sha256sum\
+      """;
+
+  private final CephClient client;
+  private final Exports exports;
+  private final Item item;
+  private final List<Extent> parts;
+  private final boolean writable;
+  private final Diffs.Range range;
+
+  /// Where in the run each part begins, and where the last ends.
+  private final long[] starts;
+
+  private final ByteArrayOutputStream records = new ByteArrayOutputStream();
+  private @Nullable DiffStream stream;
+
+  ImageParts(CephClient client, Exports exports, Item item, List<Extent> parts, boolean writable)
+      throws StorageFailure {
+    this.client = client;
+    this.exports = exports;
+    this.item = item;
+    this.parts = List.copyOf(parts);
+    this.writable = writable;
+    if (!parts.isEmpty() && parts.getLast().end() > item.sizeBytes()) {
+      throw new InvalidArgument(
+          "'%s' ends at byte %d, before the parts that are asked for"
+              .formatted(item.name(), item.sizeBytes()));
+    }
+    range = exports.rangeFor(item, parts);
+    starts = new long[parts.size() + 1];
+    for (int i = 0; i < parts.size(); i++) {
+      starts[i + 1] = starts[i] + parts.get(i).lengthBytes();
+    }
+  }
+
+  @Override
+  public long sizeBytes() {
+    return starts[parts.size()];
+  }
+
+  @Override
+  public ByteBuffer read(long position, int lengthBytes) throws StorageFailure {
+    flush();
+    var bytes = new byte[lengthBytes];
+    int done = 0;
+    for (var piece : pieces(position, lengthBytes)) {
+      if (stream == null || !stream.reaches(range, piece.offset())) {
+        endStream();
+        stream = exports.take(item, range, piece.offset());
+      }
+      stream.read(piece.offset(), bytes, done, (int) piece.lengthBytes());
+      done += (int) piece.lengthBytes();
+    }
+    return ByteBuffer.wrap(bytes);
+  }
+
+  /// Where in the image so much of the run lies.
+  private List<Extent> pieces(long position, int lengthBytes) {
+    Objects.checkFromIndexSize(position, lengthBytes, sizeBytes());
+    int found = Arrays.binarySearch(starts, position);
+    var pieces = new ArrayList<Extent>();
+    long end = position + lengthBytes;
+    for (int i = found < 0 ? -found - 2 : found;
+        i < parts.size() && Math.max(position, starts[i]) < end;
+        i++) {
+      long from = Math.max(position, starts[i]);
+      pieces.add(
+          new Extent(
+              parts.get(i).offset() + from - starts[i], Math.min(end, starts[i + 1]) - from));
+    }
+    return pieces;
+  }
+
+  @Override
+  public void write(long position, ByteBuffer bytes) throws StorageFailure {
+    var rest = bytes.duplicate();
+    for (var piece : pieces(position, rest.remaining())) {
+      var data = new byte[(int) piece.lengthBytes()];
+      rest.get(data);
+      begin(DiffStream.DATA, piece);
+      records.writeBytes(data);
+    }
+    if (records.size() >= IMPORT_BYTES) {
+      flush();
+    }
+  }
+
+  @Override
+  public void empty() throws StorageFailure {
+    for (var part : parts) {
+      begin(DiffStream.ZEROES, part);
+    }
+    flush();
+  }
+
+  private void begin(byte tag, Extent extent) throws Refused {
+    if (!writable) {
+      throw new Refused("'%s' is open for reading only".formatted(item.name()));
+    }
+    records.writeBytes(
+        ByteBuffer.allocate(1 + 2 * Long.BYTES)
+            .order(ByteOrder.LITTLE_ENDIAN)
+            .put(tag)
+            .putLong(extent.offset())
+            .putLong(extent.lengthBytes())
+            .array());
+  }
+
+  /// Zeroes are written like other bytes, so that every object that [#digest] asks for is there.
+  private void flush() throws StorageFailure {
+    if (records.size() > 0) {
+      endStream();
+      var diff =
+          ByteBuffer.allocate(DiffStream.BANNER.length + records.size() + 1)
+              .put(DiffStream.BANNER)
+              .put(records.toByteArray())
+              .put(DiffStream.END);
+      records.reset();
+      var line = client.rbd("import-diff", "--no-progress", "--sparse-size", "0", "-", item.spec());
+      client.expectSuccess(Command.of(line).reading(diff.flip()).within(Duration.ofMinutes(10)));
+    }
+  }
+
+  /// A copy that is arriving is summed from its objects, where Ceph's programs run: an export would
+  /// begin at its first byte for every batch. Parts that were never written have no right sum, and
+  /// so are carried.
+  @Override
+  public byte[] digest() throws StorageFailure {
+    flush();
+    var info = writable ? client.ask(client.rbd("info", item.spec())) : null;
+    if (info != null && !info.at("stripe_count").isThere()) {
+      return digestOfObjects(info);
+    }
+    var digest = new RunDigest();
+    for (long at = 0; at < sizeBytes(); at += MOST_BYTES) {
+      digest.add(read(at, (int) Math.min(MOST_BYTES, sizeBytes() - at)));
+    }
+    return digest.end();
+  }
+
+  private byte[] digestOfObjects(Answer info) throws StorageFailure {
+    long objectBytes = info.at("object_size").whole();
+    var prefix = info.at("block_name_prefix").text();
+    var pieces = new StringBuilder();
+    for (var part : parts) {
+      for (long at = part.offset(); at < part.end(); ) {
+        long length = Math.min(part.end() - at, objectBytes - at % objectBytes);
+        pieces
+            .append(prefix)
+            .append('.')
+            .append(HexFormat.of().toHexDigits(at / objectBytes))
+            .append(' ')
+            .append(at % objectBytes)
+            .append(' ')
+            .append(length)
+            .append('\n');
+        at += length;
+      }
+    }
+    var line =
+        new ArrayList<>(
+            List.of(
+                "sh", "-c", SUM, "sum", "" + RunDigest.BEFORE_BYTES, "" + RunDigest.BEHIND_BYTES));
+    line.addAll(
+        client.rados(
+            info.at("data_pool").textOr(item.namespace().pool().name()), item.namespace().name()));
+    var sum =
+        client.expectSuccess(
+            Command.of(line).reading(pieces.toString()).within(Duration.ofHours(1)));
+    return HexFormat.of().parseHex(sum.split(" ", 2)[0]);
+  }
+
+  private void endStream() {
+    if (stream != null) {
+      stream.close();
+      stream = null;
+    }
+  }
+
+  @Override
+  public void close() throws StorageFailure {
+    flush();
+    if (stream != null) {
+      exports.giveBack(item, stream, parts.getLast().end());
+      stream = null;
+    }
+  }
+}

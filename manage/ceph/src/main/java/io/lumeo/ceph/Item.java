@@ -1,0 +1,82 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.Words;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// An image or one of its snapshots, with its label: a volume of the model.
+///
+/// @param snapshot null for the image itself
+record Item(Namespace namespace, Image image, Image.@Nullable Snapshot snapshot, Label label) {
+  /// A protected snapshot cannot be removed, which the model calls a hold.
+  static final String PROTECTED = OwnTags.hold("rbd-protect");
+
+  /// Ceph's ids: `10a7c3` or `10a7c3.12`.
+  static String key(Image image, Image.@Nullable Snapshot snapshot) {
+    return snapshot == null ? image.id() : image.id() + "." + snapshot.id();
+  }
+
+  String key() {
+    return key(image, snapshot);
+  }
+
+  String uuid() {
+    return label.uuid() == null ? namespace.uuidOf(key()) : label.uuid();
+  }
+
+  String name() {
+    if (snapshot != null) {
+      return snapshot.name();
+    }
+    return label.name() == null ? image.name() : label.name();
+  }
+
+  /// Its name in its namespace, for Ceph: `db` or `db@monday`.
+  String path() {
+    return snapshot == null ? image.name() : image.name() + "@" + snapshot.name();
+  }
+
+  /// Its whole name, for Ceph's programs.
+  ///
+  /// @throws Refused if they would take it for another image
+  String spec() throws Refused {
+    if (!isAddressable()) {
+      throw new Refused(
+          "rbd cannot name '%s'; give it a name without '/' and '@'"
+              .formatted(Words.printable(path())));
+    }
+    return namespace.spec(path());
+  }
+
+  boolean isAddressable() {
+    return (image.name() + (snapshot == null ? "" : snapshot.name())).matches("[^/@\\p{Cntrl}]+");
+  }
+
+  boolean isSnapshot() {
+    return snapshot != null;
+  }
+
+  long sizeBytes() {
+    return snapshot == null ? image.sizeBytes() : snapshot.sizeBytes();
+  }
+
+  /// Those of its label, and those that stand for what Ceph knows.
+  SortedSet<String> tags() {
+    var tags = new TreeSet<>(label.tags());
+    if (snapshot != null && snapshot.isProtected()) {
+      tags.add(PROTECTED);
+    }
+    if (image.inCephsTrash() && !OwnTags.isInTrash(tags)) {
+      tags.add(OwnTags.trash(image.name()));
+    }
+    return tags;
+  }
+
+  /// What others made may belong to a hypervisor or an orchestrator that counts on it.
+  boolean isRemovable() {
+    return label.tags().contains(OwnTags.MANAGED) || image.inCephsTrash();
+  }
+}

@@ -1,0 +1,94 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Records;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// What Lumeo keeps about one image or snapshot. Ceph's snapshots have no metadata, and that of
+/// images costs a process each and passes to clones. So all labels of a namespace are in the omap
+/// of one object there, by Ceph's ids.
+///
+/// @param uuid null for the one that follows from the ids. A copy keeps its uuid when the image
+///   that received it hands it to a snapshot
+/// @param name of a copy that is arriving, whose image has another; else null
+/// @param hidden whether the image is there only because its snapshots cannot be without it
+record Label(
+    SortedSet<String> tags,
+    @Nullable String uuid,
+    @Nullable String name,
+    @Nullable Instant createdAt,
+    boolean hidden) {
+  static final String OBJECT = "lumeo_labels";
+
+  /// Of what Lumeo has never touched.
+  static final Label NONE = new Label(Collections.emptySortedSet(), null, null, null, false);
+
+  private static final Pattern LENGTH = Pattern.compile("value \\((\\d{1,6}) bytes\\) :");
+  private static final Pattern ROW =
+      Pattern.compile("([0-9a-f]{8})((?: {1,2}[0-9a-f]{2}){0,16})(?: +\\|.*)?");
+  private static final int ROW_BYTES = 16;
+
+  Label withTags(SortedSet<String> newTags) {
+    return new Label(newTags, uuid, name, createdAt, hidden);
+  }
+
+  /// Of an image that stays for its snapshots.
+  ///
+  /// @param uuid what they know it by; null if they are copies
+  static Label hiding(@Nullable String uuid) {
+    return new Label(new TreeSet<>(Set.of(OwnTags.MANAGED)), uuid, null, null, true);
+  }
+
+  /// The labels by their keys, from `rados listomapvals`, which has no JSON: a key, a length and a
+  /// hex dump in which `*` repeats a row.
+  ///
+  /// @param damaged hears the keys of those that cannot be read. Their volumes count as made by
+  ///   others, so nothing removes them
+  static Map<String, Label> parse(String dump, Consumer<String> damaged) {
+    var labels = new HashMap<String, Label>();
+    for (var entry : dump.split("\n\n", -1)) {
+      var lines = entry.strip().lines().toList();
+      if (!lines.isEmpty()) {
+        try {
+          labels.put(
+              lines.getFirst(),
+              Records.fromStoredTree(Json.read("a label", bytes(lines)), Label.class));
+        } catch (InvalidJson | IndexOutOfBoundsException _) {
+          damaged.accept(lines.getFirst());
+        }
+      }
+    }
+    return labels;
+  }
+
+  private static byte[] bytes(List<String> lines) {
+    var length = LENGTH.matcher(lines.get(1));
+    var bytes = new byte[length.matches() ? Integer.parseInt(length.group(1)) : 0];
+    int filled = 0;
+    for (var line : lines.subList(2, lines.size())) {
+      var row = ROW.matcher(line);
+      if (row.matches()) {
+        for (int offset = HexFormat.fromHexDigits(row.group(1)); filled < offset; filled++) {
+          bytes[filled] = bytes[filled - ROW_BYTES];
+        }
+        for (byte value : HexFormat.of().parseHex(row.group(2).replace(" ", ""))) {
+          bytes[filled++] = value;
+        }
+      }
+    }
+    return bytes;
+  }
+}

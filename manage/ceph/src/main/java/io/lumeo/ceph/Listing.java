@@ -1,0 +1,73 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.Words;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/// The images, snapshots and labels of one namespace.
+///
+/// @param all every image, each before its snapshots
+/// @param warnings one line each
+record Listing(Namespace namespace, List<Item> all, List<String> warnings) {
+  static Listing of(
+      Namespace namespace, List<Image> images, Map<String, Label> labels, List<String> warnings) {
+    var all = new ArrayList<Item>();
+    for (var image : images) {
+      var own = labels.getOrDefault(image.id(), Label.NONE);
+      var snapshots =
+          image.snapshots().stream()
+              .map(it ->
+                  new Item(
+                      namespace, image, it, labels.getOrDefault(Item.key(image, it), Label.NONE)))
+              .toList();
+      // A plan that was cut may have handed a copy to its snapshot and not said so here yet.
+      boolean isHandedOver =
+          own.uuid() != null
+              && snapshots.stream().anyMatch(it -> Objects.equals(it.label().uuid(), own.uuid()));
+      all.add(new Item(namespace, image, null, isHandedOver ? Label.hiding(null) : own));
+      all.addAll(snapshots);
+    }
+    return new Listing(namespace, all, warnings);
+  }
+
+  /// Those that the model shows.
+  List<Item> volumes() {
+    return all.stream().filter(item -> !isHidden(item)).toList();
+  }
+
+  static boolean isHidden(Item item) {
+    return item.label().hidden() && !item.image().snapshots().isEmpty();
+  }
+
+  Optional<Item> find(String uuid) {
+    return all.stream().filter(item -> !isHidden(item) && item.uuid().equals(uuid)).findFirst();
+  }
+
+  Item get(String uuid) throws NotFound {
+    return find(uuid).orElseThrow(() -> gone(uuid, namespace.spec()));
+  }
+
+  static NotFound gone(String uuid, String where) {
+    return new NotFound(
+        "there is no %s on %s any more; look again".formatted(Words.printable(uuid), where));
+  }
+
+  Optional<Item> byKey(String key) {
+    return all.stream().filter(item -> item.key().equals(key)).findFirst();
+  }
+
+  Optional<Item> byPath(String path) {
+    return all.stream()
+        .filter(item -> !item.image().inCephsTrash() && item.path().equals(path))
+        .findFirst();
+  }
+
+  /// The image of a snapshot, hidden or not.
+  Item imageOf(Item snapshot) {
+    return byKey(snapshot.image().id()).orElseThrow();
+  }
+}

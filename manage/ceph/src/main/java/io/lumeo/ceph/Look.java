@@ -1,0 +1,205 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.Capability;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Layout;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolRemedies;
+import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.SnapshotNames;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.Volume;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/// All that one look at a cluster has found, and the same in the storage model.
+///
+/// @param mappings by specs
+/// @param written by the uuids of the namespaces, what [CephReader#written] says; empty in an
+///   outline
+/// @param times the same of [CephReader#snapshotTimes]
+record Look(
+    Instant takenAt,
+    OsdMap map,
+    Figures figures,
+    List<Listing> listings,
+    Map<String, Mapping> mappings,
+    Map<String, Map<String, Long>> written,
+    Map<String, Map<String, Optional<Instant>>> times) {
+  /// Space is given out in units of BlueStore's, not in whole objects.
+  private static final long UNIT_BYTES = 4096;
+
+  /// @param withSizes whether to ask what each image holds
+  static Look take(CephClient client, CephReader reader, Instant now, boolean withSizes)
+      throws StorageFailure {
+    var map = reader.osdMap();
+    var look =
+        new Look(
+            now,
+            map,
+            reader.figures(),
+            new ArrayList<>(),
+            Mapping.read(client),
+            new HashMap<>(),
+            new HashMap<>());
+    for (var namespace : reader.namespaces(map)) {
+      var listing = reader.list(namespace);
+      look.listings.add(listing);
+      look.times.put(namespace.uuid(), reader.snapshotTimes(listing));
+      if (withSizes && !listing.all().isEmpty()) {
+        look.written.put(namespace.uuid(), reader.written(namespace));
+      }
+    }
+    return look;
+  }
+
+  /// The listing of the namespace that has, or is, what has this uuid.
+  Optional<Listing> listingOf(String uuid) {
+    return listings.stream()
+        .filter(it -> it.namespace().uuid().equals(uuid) || it.find(uuid).isPresent())
+        .findFirst();
+  }
+
+  Inventory inventory(String system, CephClient client) {
+    var uuids = new HashMap<String, String>();
+    listings.forEach(listing ->
+        listing
+            .all()
+            .forEach(item -> uuids.put(listing.namespace().spec(item.path()), item.uuid())));
+    return new Inventory(
+        system,
+        takenAt,
+        listings.stream().map(listing -> pool(listing.namespace(), client)).toList(),
+        listings.stream()
+            .flatMap(listing -> listing.volumes().stream())
+            .map(item -> volume(item, uuids))
+            .toList(),
+        List.of(),
+        listings.stream().flatMap(listing -> listing.warnings().stream()).toList());
+  }
+
+  private Pool pool(Namespace namespace, CephClient client) {
+    var pool = namespace.pool();
+    var remedies =
+        new PoolRemedies(
+            Map.of(),
+            "Ceph checks and mends itself; its health says what it waits for.",
+            client.typed("ceph", "health detail"),
+            "Add an OSD to the cluster.");
+    var can = EnumSet.of(Capability.THIN_SNAPSHOT);
+    if (pool.quotaBytes() > 0 && namespace.name().isEmpty()) {
+      can.add(Capability.EXTEND_DATA);
+    }
+    return new Pool(
+        namespace.uuid(),
+        namespace.spec(),
+        new PoolTraits(
+            namespace.name().isEmpty() ? "RBD pool" : "RBD namespace",
+            true,
+            true,
+            null,
+            false,
+            null,
+            SnapshotNames.PLAIN,
+            remedies),
+        null,
+        figures.usage(pool),
+        null,
+        UNIT_BYTES,
+        map.epoch(),
+        null,
+        new TreeSet<>(),
+        figures.health(pool),
+        can);
+  }
+
+  /// @param uuids by specs
+  private Volume volume(Item item, Map<String, String> uuids) {
+    var namespace = item.namespace();
+    var spec = namespace.spec(item.path());
+    var mapping = item.image().inCephsTrash() ? null : mappings.get(spec);
+    var tags = item.tags();
+    var from = item.isSnapshot() ? namespace.spec(item.image().name()) : item.image().parent();
+    var made =
+        OwnTags.createdIn(tags)
+            .or(() -> Optional.ofNullable(item.label().createdAt()))
+            .or(() ->
+                times
+                    .getOrDefault(namespace.uuid(), Map.of())
+                    .getOrDefault(item.key(), Optional.empty()));
+    return new Volume(
+        item.uuid(),
+        item.name(),
+        namespace.uuid(),
+        item.isSnapshot() ? Volume.Kind.THIN_SNAPSHOT : Volume.Kind.THIN,
+        item.sizeBytes(),
+        mapping == null ? null : mapping.device(),
+        written(item).isEmpty()
+            ? null
+            : new Usage(item.sizeBytes(), Math.min(item.sizeBytes(), writtenUpTo(item))),
+        OwnTags.originIn(tags).orElse(uuids.get(from)),
+        made.orElse(null),
+        tags,
+        true,
+        mapping != null || (!item.isSnapshot() && item.image().locked()),
+        item.isSnapshot(),
+        mapping == null ? null : mapping.fileSystem(),
+        Health.ok(),
+        capabilities(item),
+        Layout.PLAIN,
+        new Volume.Attributes(
+            OwnTags.isInTrash(tags) ? null : "rbd:" + spec,
+            null,
+            null,
+            item.isSnapshot() ? null : written(item).orElse(null)));
+  }
+
+  /// What was written since the snapshot before it.
+  Optional<Long> written(Item item) {
+    return Optional.ofNullable(
+        written.getOrDefault(item.namespace().uuid(), Map.of()).get(item.key()));
+  }
+
+  /// What it and the snapshots before it hold. An object that was written again counts again.
+  long writtenUpTo(Item item) {
+    var sizes = written.getOrDefault(item.namespace().uuid(), Map.of());
+    long last = item.snapshot() == null ? Long.MAX_VALUE : item.snapshot().id();
+    return sizes.getOrDefault(item.key(), 0L)
+        + item.image().snapshots().stream()
+            .filter(older -> older.id() < last)
+            .mapToLong(older -> sizes.getOrDefault(Item.key(item.image(), older), 0L))
+            .sum();
+  }
+
+  private static Set<Capability> capabilities(Item item) {
+    var can = EnumSet.noneOf(Capability.class);
+    if (item.isRemovable()) {
+      can.add(Capability.TRASH);
+    }
+    if (item.image().inCephsTrash()) {
+      return can;
+    }
+    can.add(Capability.CLONE);
+    if (!item.isSnapshot()) {
+      can.addAll(
+          List.of(
+              Capability.THIN_SNAPSHOT,
+              Capability.EXTEND_ONLINE,
+              Capability.SHRINK,
+              Capability.TRIM));
+    } else if (OwnTags.copiedIn(item.label().tags()).isEmpty()) {
+      can.add(Capability.ROLL_BACK);
+    }
+    return can;
+  }
+}

@@ -1,0 +1,78 @@
+package io.lumeo.ceph;
+
+import io.lumeo.commands.Command;
+import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Usage;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// An image that is a block device of the host that runs Ceph's programs.
+///
+/// @param fileSystem what is mounted of the whole device; null if nothing is
+record Mapping(String device, @Nullable FileSystem fileSystem) {
+  private static final Command MOUNTS =
+      Command.of(
+          "findmnt",
+          "--json",
+          "--list",
+          "--bytes",
+          "--nofsroot",
+          "--output",
+          "SOURCE,TARGET,FSTYPE,UUID,SIZE,USED",
+          "--types",
+          "ext2,ext3,ext4,xfs,btrfs");
+
+  /// All of the host, by their specs.
+  static Map<String, Mapping> read(CephClient client) throws StorageFailure {
+    var kernel = CephClient.query(client.rbd("device", "list"));
+    var nbd = CephClient.query(client.rbd("device", "list", "--device-type", "nbd"));
+    var host = client.ahead(List.of(kernel, nbd));
+    var rows = new ArrayList<>(host.ask(kernel).each());
+    var served = host.run(nbd);
+    if (served.succeeded()) { // it fails where rbd-nbd is not installed, which then maps nothing
+      rows.addAll(Answer.parse("rbd", served.stdout()).each());
+    }
+    // It fails if nothing of those types is mounted.
+    var mounts = rows.isEmpty() ? "" : client.run(MOUNTS).stdout();
+    var fileSystems = fileSystems(Answer.parse("findmnt", mounts));
+    var mappings = new HashMap<String, Mapping>();
+    for (var row : rows) {
+      var device = row.at("device").text();
+      mappings.put(spec(row), new Mapping(device, fileSystems.get(device)));
+    }
+    return mappings;
+  }
+
+  private static String spec(Answer row) throws StorageFailure {
+    var namespace = row.at("namespace").textOr("");
+    var snapshot = row.at("snap").textOr("-");
+    return row.at("pool").text()
+        + (namespace.isEmpty() ? "/" : "/" + namespace + "/")
+        + row.at(row.at("name").isThere() ? "name" : "image").text()
+        + (snapshot.equals("-") ? "" : "@" + snapshot);
+  }
+
+  private static Map<String, FileSystem> fileSystems(Answer mounts) throws StorageFailure {
+    var found = new HashMap<String, FileSystem>();
+    for (var mount : mounts.at("filesystems").each()) {
+      var usage =
+          mount.at("size").isThere()
+              ? new Usage(mount.at("size").whole(), mount.at("used").whole())
+              : null;
+      var uuid = mount.at("uuid").isThere() ? mount.at("uuid").text() : null;
+      found.putIfAbsent(
+          mount.at("source").text(),
+          new FileSystem(mount.at("fstype").text(), uuid, mount.at("target").text(), usage));
+    }
+    return found;
+  }
+
+  Optional<String> mountPoint() {
+    return Optional.ofNullable(fileSystem).map(FileSystem::mountPoint);
+  }
+}

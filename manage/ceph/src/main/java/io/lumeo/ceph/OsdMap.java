@@ -1,0 +1,72 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.StorageFailure;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/// What the monitors say of a cluster's pools and flags: `ceph osd dump`.
+///
+/// @param epoch grows with every change of it
+/// @param flags those of the whole cluster, such as `noout`
+/// @param nearFullRatio the fill of an OSD from which Ceph warns
+/// @param fullRatio the fill of an OSD from which its pools take no writes
+record OsdMap(
+    String fsid,
+    long epoch,
+    Set<String> flags,
+    double nearFullRatio,
+    double fullRatio,
+    List<RadosPool> pools) {
+  private static final int REPLICATED = 1;
+
+  /// One of Ceph's pools.
+  ///
+  /// @param holdsImages whether it is marked for RBD and can hold more than their data
+  /// @param replicas of an erasure-coded pool, its fragments
+  /// @param fewestReplicas with fewer it serves nothing
+  /// @param quotaBytes 0 for none
+  record RadosPool(
+      long id,
+      String name,
+      boolean holdsImages,
+      int replicas,
+      int fewestReplicas,
+      long quotaBytes,
+      long quotaObjects,
+      Set<String> flags) {
+    /// A write then waits for as long as that lasts.
+    boolean isFull() {
+      return flags.contains("full") || flags.contains("full_quota");
+    }
+  }
+
+  static OsdMap of(Answer dump) throws StorageFailure {
+    var pools = new ArrayList<RadosPool>();
+    for (var pool : dump.at("pools").each()) {
+      pools.add(
+          new RadosPool(
+              pool.at("pool").whole(),
+              pool.at("pool_name").text(),
+              pool.at("application_metadata").names().contains("rbd")
+                  && pool.at("type").whole() == REPLICATED,
+              (int) pool.at("size").whole(),
+              (int) pool.at("min_size").whole(),
+              pool.at("quota_max_bytes").whole(),
+              pool.at("quota_max_objects").whole(),
+              words(pool.at("flags_names"))));
+    }
+    return new OsdMap(
+        dump.at("fsid").text(),
+        dump.at("epoch").whole(),
+        words(dump.at("flags")),
+        dump.at("nearfull_ratio").fraction(),
+        dump.at("full_ratio").fraction(),
+        pools);
+  }
+
+  private static Set<String> words(Answer list) throws StorageFailure {
+    return new TreeSet<>(List.of(list.text().split(",", -1)));
+  }
+}

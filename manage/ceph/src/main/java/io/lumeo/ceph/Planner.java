@@ -1,0 +1,167 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.Change;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.VolumeOption;
+import io.lumeo.storage.Words;
+import java.util.List;
+import java.util.TreeSet;
+
+/// Plans one change. The same listing, change and plan id give the same steps, so a plan is checked
+/// before it is applied by making it again.
+record Planner(Drafting draft, Witness witness) {
+  /// The uuid of the pool or volume that says in which namespace a change is made.
+  ///
+  /// @throws Unsupported if Ceph has no such change
+  static String subject(Change change) throws Unsupported {
+    return switch (change) {
+      case Change.CreateVolume c -> c.pool();
+      case Change.CreateSnapshot c -> c.volume();
+      case Change.CreateSnapshots c -> c.snapshots().getFirst().volume();
+      case Change.CreateClone c -> c.source();
+      case Change.BeginCopy c -> c.pool();
+      case Change.CompleteCopy c -> c.volume();
+      case Change.ExtendVolume c -> c.volume();
+      case Change.GrowFileSystem c -> c.volume();
+      case Change.ShrinkVolume c -> c.volume();
+      case Change.ExtendPoolData c -> c.pool();
+      case Change.RollBack c -> c.volume();
+      case Change.Trim c -> c.volume();
+      case Change.Rename c -> c.volume();
+      case Change.SetTags c -> c.volume();
+      case Change.Trash c -> c.volume();
+      case Change.RestoreFromTrash c -> c.volume();
+      case Change.Purge c -> c.volume();
+      case Change.Delete c -> c.volume();
+      case Change.Activate c when c.active() -> c.volume();
+      default -> throw unsupported(change);
+    };
+  }
+
+  private static Unsupported unsupported(Change change) {
+    return new Unsupported(
+        "Lumeo makes no change of the kind '%s' on Ceph".formatted(change.kind()));
+  }
+
+  void plan(Change change) throws StorageFailure {
+    VolumeOption.checkNone(change);
+    var creation = new CreationPlans(draft, witness);
+    var sizes = new SizePlans(draft, witness);
+    var trash = new TrashPlans(draft, witness);
+    switch (change) {
+      case Change.CreateVolume c -> creation.volume(c);
+      case Change.CreateSnapshot c -> creation.snapshots(List.of(c));
+      case Change.CreateSnapshots c -> creation.snapshots(c.snapshots());
+      case Change.CreateClone c -> creation.cloneOf(c);
+      case Change.BeginCopy c -> creation.beginCopy(c);
+      case Change.CompleteCopy c -> creation.completeCopy(c);
+      case Change.ExtendVolume c -> sizes.extend(c);
+      case Change.GrowFileSystem c -> sizes.growFileSystem(c);
+      case Change.ShrinkVolume c -> sizes.shrink(c);
+      case Change.ExtendPoolData c -> sizes.raiseQuota(c);
+      case Change.Trim c -> sizes.trim(c);
+      case Change.RollBack c -> rollBack(c, creation, trash);
+      case Change.Rename c -> rename(c);
+      case Change.SetTags c -> setTags(c);
+      case Change.Trash c -> trash.trash(c);
+      case Change.RestoreFromTrash c -> trash.restore(c);
+      case Change.Purge c -> trash.purge(c);
+      case Change.Delete c -> trash.delete(c);
+      case Change.Activate c ->
+          draft.note("'%s' can be used already", draft.usable(c.volume()).name());
+      default -> throw unsupported(change);
+    }
+  }
+
+  private void rollBack(Change.RollBack change, CreationPlans creation, TrashPlans trash)
+      throws StorageFailure {
+    var volume = draft.writable(change.volume());
+    var snapshot = draft.usable(change.snapshot());
+    if (!snapshot.isSnapshot() || !snapshot.image().equals(volume.image())) {
+      throw new Refused(
+          "'%s' is no snapshot of '%s'; make a clone of it"
+              .formatted(snapshot.name(), volume.name()));
+    }
+    witness.checkIdle(volume);
+    var safety = change.safetySnapshot();
+    if (safety == null) {
+      draft.note("what '%s' holds now is lost; a safety snapshot would keep it", volume.name());
+    } else {
+      creation.snapshots(
+          List.of(
+              new Change.CreateSnapshot(volume.uuid(), safety, null, true, true, new TreeSet<>())));
+    }
+    draft.step(
+        "roll '%s' back to '%s'".formatted(volume.name(), snapshot.name()),
+        Step.Action.ROLL_BACK,
+        volume,
+        snapshot.key(),
+        draft.client().rbd("snap", "rollback", "--no-progress", snapshot.spec()));
+    draft.expect("'%s' is what '%s' is", volume.name(), snapshot.name());
+    draft.note(
+        "Ceph rewrites the whole image, which takes long for a large one; a clone is there at once");
+    if (snapshot.sizeBytes() != volume.sizeBytes()) {
+      draft.note("'%s' has %s then", volume.name(), Words.bytes(snapshot.sizeBytes()));
+    }
+    if (!change.keepSnapshot()) {
+      trash.delete(new Change.Delete(snapshot.uuid()));
+    }
+  }
+
+  private void rename(Change.Rename change) throws StorageFailure {
+    var volume = draft.touch(change.volume());
+    if (volume.name().equals(change.newName())) {
+      draft.note("'%s' is called so already", volume.name());
+      return;
+    }
+    OwnTags.checkNotInTrash(volume.tags());
+    draft.claim(change.newName(), null);
+    draft.relabel(volume, change.newName(), volume.label().tags());
+    draft.expect("'%s' is called '%s'", volume.name(), change.newName());
+    draft.note("clients that are connected stay so; who connects anew uses the new name");
+  }
+
+  private void setTags(Change.SetTags change) throws StorageFailure {
+    var volume = draft.touch(change.volume());
+    OwnTags.checkNotReserved(change.add());
+    OwnTags.checkNotReserved(change.remove());
+    Drafting.checkTags(change.add());
+    var tags = volume.tags();
+    tags.removeAll(change.remove());
+    tags.addAll(change.add());
+    if (tags.equals(volume.tags())) {
+      draft.note("the tags of '%s' are so already", volume.name());
+      return;
+    }
+    var own = new TreeSet<>(volume.label().tags());
+    own.removeAll(change.remove());
+    own.addAll(change.add());
+    if (volume.isSnapshot()) {
+      own.remove(Item.PROTECTED);
+    }
+    if (!own.equals(volume.label().tags())) {
+      draft.label(volume, volume.label().withTags(own));
+    }
+    boolean protect = tags.contains(Item.PROTECTED);
+    if (volume.isSnapshot() && protect != volume.tags().contains(Item.PROTECTED)) {
+      draft.step(
+          "change the protection of '%s'".formatted(volume.name()),
+          Step.Action.PROTECT,
+          volume,
+          protect,
+          draft.client().rbd("snap", protect ? "protect" : "unprotect", volume.spec()));
+    }
+    var holder = OwnTags.holderIn(change.add());
+    var former = OwnTags.holderIn(change.remove());
+    if (holder.isPresent()) {
+      draft.expect("'%s' is held by %s", volume.name(), holder.get());
+    } else if (former.isPresent()) {
+      draft.expect("'%s' is released by %s", volume.name(), former.get());
+    } else {
+      draft.expect("'%s' has %s", volume.name(), OwnTags.inWords(tags));
+    }
+  }
+}

@@ -1,0 +1,91 @@
+package io.lumeo.ceph;
+
+import io.lumeo.commands.Command;
+import io.lumeo.storage.Inspection;
+import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.RetryWindow;
+import io.lumeo.storage.Sha256;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.VolumeInspector;
+import java.time.Duration;
+
+/// Serves the clone of an inspection by `qemu-nbd`, where Ceph's programs run, while the host looks
+/// into it. That needs neither the kernel's RBD client nor a feature that it lacks.
+///
+/// @param host looks into what is served there
+record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
+    implements VolumeInspector {
+  /// Ceph forgets a client that was killed after 30 seconds.
+  private static final Duration LETTING_GO = Duration.ofSeconds(45);
+
+  Inspection lookInto(String inspection, Item clone, InspectionRequest request, Progress progress)
+      throws StorageFailure {
+    var socket = folder(inspection) + "/nbd";
+    var image = new StringBuilder("rbd:" + clone.spec().replace("\\", "\\\\").replace(":", "\\:"));
+    client
+        .settings()
+        .identity()
+        .forEach((option, value) -> image.append(':').append(option).append('=').append(value));
+    client.expectSuccess(Command.of("mkdir", "--mode=700", folder(inspection)));
+    try {
+      var serve =
+          Command.of(
+              "qemu-nbd",
+              "--fork",
+              "--persistent",
+              "--shared=8",
+              "--format=raw",
+              "--socket=" + socket,
+              image.toString());
+      var result = client.run(serve);
+      if (!result.succeeded()) {
+        throw new CommandFailed(
+            "%s; a snapshot is looked into through QEMU's driver for RBD, in Debian qemu-block-extra"
+                .formatted(client.failed(serve, result).getMessage()));
+      }
+      return inspect(inspection, "nbd+unix:///?socket=" + socket, request, progress);
+    } finally {
+      boolean interrupted = Thread.interrupted();
+      try {
+        stop(inspection);
+        var waiting = new RetryWindow(LETTING_GO, Duration.ofMillis(200));
+        while (!reader.watchers(clone).isEmpty() && waiting.goesOn()) {
+          progress.report("wait until '%s' is closed".formatted(clone.name()), 0, 0);
+        }
+      } finally {
+        if (interrupted) {
+          Thread.currentThread().interrupt();
+        }
+      }
+    }
+  }
+
+  @Override
+  public Inspection inspect(
+      String inspection, String address, InspectionRequest request, Progress progress)
+      throws StorageFailure {
+    return host.inspect(inspection, address, request, progress);
+  }
+
+  @Override
+  public void removeLeftover(String inspection) throws StorageFailure {
+    host.removeLeftover(inspection);
+    stop(inspection);
+  }
+
+  private void stop(String inspection) throws StorageFailure {
+    // It fails if that server has ended already.
+    var _ =
+        client.run(
+            Command.of(
+                "pkill", "--full", "^[^ ]*qemu-nbd .* --socket=" + folder(inspection) + "/"));
+    client.expectSuccess(Command.of("rm", "--recursive", "--force", folder(inspection)));
+  }
+
+  /// Nobody can guess the name before it is made, and making it fails if it is there.
+  private static String folder(String inspection) {
+    return "/tmp/lumeo-" + Sha256.hex(inspection).substring(0, 32);
+  }
+}

@@ -1,0 +1,192 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.Change;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.InvalidArgument;
+import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.Words;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Plans that change how large an image, its file system or its pool is, or what it takes.
+record SizePlans(Drafting draft, Witness witness) {
+  /// Runs its other arguments once the device `$1` has `$2` bytes: the kernel hears of a new size a
+  /// moment after `rbd` has set it.
+  static final String WHEN_GROWN =
+      """
+      d=$1; s=$2; shift 2; n=0; until [ "$(blockdev --getsize64 "$d")" -ge "$s" ]; do \
+      [ $((n += 1)) -le 150 ] || { echo "$d has not grown" >&2; exit 1; }; sleep 0.2; done; exec "$@"\
+      """;
+
+  void extend(Change.ExtendVolume change) throws StorageFailure {
+    var volume = draft.writable(change.volume());
+    var from = Words.bytes(volume.sizeBytes());
+    var to = Words.bytes(change.sizeBytes());
+    if (change.sizeBytes() < volume.sizeBytes()) {
+      throw new InvalidArgument(
+          "%s has %s and is not made smaller to %s: what lies beyond would be lost"
+              .formatted(volume.name(), from, to));
+    }
+    if (change.sizeBytes() == volume.sizeBytes()) {
+      draft.note("'%s' is as large as that already", volume.name());
+      return;
+    }
+    Drafting.checkSize(change.sizeBytes());
+    draft.step(
+        "extend '%s' to %s".formatted(volume.name(), to),
+        Step.Action.RESIZE,
+        volume,
+        change.sizeBytes(),
+        draft
+            .client()
+            .rbd("resize", "--no-progress", "--size", change.sizeBytes() + "B", volume.spec()));
+    draft.expect("'%s' has %s instead of %s", volume.name(), to, from);
+    boolean grows =
+        switch (change.fileSystem()) {
+          case GROW -> true;
+          case GROW_IF_SEEN -> !growth(volume).isEmpty();
+          case LEAVE -> false;
+        };
+    if (grows) {
+      grow(volume, change.sizeBytes());
+    } else {
+      draft.note("the file system of '%s' stays as it is", volume.name());
+    }
+  }
+
+  void growFileSystem(Change.GrowFileSystem change) throws StorageFailure {
+    var volume = draft.writable(change.volume());
+    grow(volume, volume.sizeBytes());
+  }
+
+  private void grow(Item volume, long sizeBytes) throws StorageFailure {
+    var growth = growth(volume);
+    if (growth.isEmpty()) {
+      throw new Unsupported(
+          "no ext4, XFS or Btrfs of '%s' is mounted on %s; extend the volume alone, then let the file system grow where it is mounted"
+              .formatted(volume.name(), draft.client().commands().host()));
+    }
+    var line =
+        new ArrayList<>(
+            List.of(
+                "sh",
+                "-c",
+                WHEN_GROWN,
+                "grown",
+                witness.mapping(volume).orElseThrow().device(),
+                Long.toString(sizeBytes)));
+    line.addAll(growth);
+    draft.step(
+        "grow the file system of '%s'".formatted(volume.name()),
+        Step.Action.REPEATABLE,
+        volume,
+        "",
+        line);
+    draft.expect("the file system fills '%s'", volume.name());
+  }
+
+  /// The command that grows its file system; empty if none is mounted here.
+  private List<String> growth(Item volume) {
+    var mapping = witness.mapping(volume).orElse(null);
+    var mounted = mapping == null ? null : mapping.fileSystem();
+    if (mapping == null || mounted == null) {
+      return List.of();
+    }
+    var mountPoint = mapping.mountPoint().orElseThrow();
+    return switch (mounted.type()) {
+      case "ext3", "ext4" -> List.of("resize2fs", mapping.device());
+      case "xfs" -> List.of("xfs_growfs", "-d", mountPoint);
+      case "btrfs" -> List.of("btrfs", "filesystem", "resize", "max", mountPoint);
+      default -> List.of();
+    };
+  }
+
+  void shrink(Change.ShrinkVolume change) throws StorageFailure {
+    var volume = draft.writable(change.volume());
+    Drafting.checkSize(change.sizeBytes());
+    if (change.sizeBytes() >= volume.sizeBytes()) {
+      draft.note("'%s' is no larger than that already", volume.name());
+      return;
+    }
+    witness.checkIdle(volume);
+    shrink(volume, change.sizeBytes());
+    draft.expect(
+        "'%s' has %s instead of %s",
+        volume.name(), Words.bytes(change.sizeBytes()), Words.bytes(volume.sizeBytes()));
+  }
+
+  void shrink(Item image, long sizeBytes) throws StorageFailure {
+    draft.step(
+        "shrink '%s' to %s".formatted(image.name(), Words.bytes(sizeBytes)),
+        Step.Action.RESIZE,
+        image,
+        sizeBytes,
+        draft
+            .client()
+            .rbd(
+                "resize",
+                "--no-progress",
+                "--allow-shrink",
+                "--size",
+                sizeBytes + "B",
+                image.spec()));
+  }
+
+  void raiseQuota(Change.ExtendPoolData change) throws StorageFailure {
+    var namespace = draft.listing().namespace();
+    var pool = namespace.pool();
+    if (pool.quotaBytes() == 0 || !namespace.name().isEmpty()) {
+      throw new Unsupported(
+          "%s has no quota of its own to raise; it grows with its pool and the OSDs"
+              .formatted(namespace.spec()));
+    }
+    var to = Words.bytes(change.sizeBytes());
+    if (change.sizeBytes() <= pool.quotaBytes()) {
+      draft.note("the quota of %s is %s already", pool.name(), Words.bytes(pool.quotaBytes()));
+      return;
+    }
+    draft.step(
+        "raise the quota of %s from %s to %s"
+            .formatted(pool.name(), Words.bytes(pool.quotaBytes()), to),
+        new Step(
+            Step.Action.REPEATABLE,
+            List.of(""),
+            "",
+            "",
+            draft
+                .client()
+                .ceph(
+                    "osd",
+                    "pool",
+                    "set-quota",
+                    pool.name(),
+                    "max_bytes",
+                    Long.toString(change.sizeBytes())),
+            List.of()));
+    draft.expect("%s may hold %s, if the OSDs have the room", pool.name(), to);
+  }
+
+  void trim(Change.Trim change) throws StorageFailure {
+    var volume = draft.writable(change.volume());
+    var mountPoint = witness.mountPoint(volume);
+    if (mountPoint.isPresent()) {
+      draft.step(
+          "give back what the file system at %s has freed".formatted(mountPoint.get()),
+          Step.Action.REPEATABLE,
+          volume,
+          "",
+          List.of("fstrim", mountPoint.get()));
+    } else {
+      witness.checkIdle(volume);
+      draft.step(
+          "give the blocks of zeroes of '%s' back to the pool".formatted(volume.name()),
+          Step.Action.REPEATABLE,
+          volume,
+          "",
+          draft.client().rbd("sparsify", "--no-progress", volume.spec()));
+      draft.note(
+          "what a file system has freed and not zeroed it gives back itself: fstrim where it is mounted");
+    }
+    draft.expect("'%s' takes less, as far as no snapshot holds the rest", volume.name());
+  }
+}

@@ -1,0 +1,18 @@
+import org.jspecify.annotations.NullMarked;
+
+/// The block devices of a Ceph cluster through the storage model.
+@NullMarked
+module io.lumeo.ceph {
+  requires transitive io.lumeo.commands;
+  requires transitive io.lumeo.storage;
+  requires io.lumeo.pools;
+  requires static transitive org.jspecify;
+
+  exports io.lumeo.ceph;
+
+  opens io.lumeo.ceph to
+      io.lumeo.storage;
+
+  provides io.lumeo.storage.StorageDriver with
+      io.lumeo.ceph.CephDriver;
+}
