@@ -281,6 +281,36 @@ public final class ClusterCommands {
   }
 
   @Command(
+      name = "add-disks",
+      description = {
+        "Has a datanode use the disks that are new in its configuration file, without a restart.",
+        "First mount each on an empty folder, and name it under 'disks' in that file."
+      })
+  void addDisks(
+      @Mixin ClusterOptions options,
+      @Parameters(paramLabel = "NODE", description = "The datanode.") String node)
+      throws StorageFailure, IOException {
+    var cluster = cluster(options);
+    var disks =
+        cluster.change(
+            "node.add-disks",
+            "nodes/" + node,
+            "add disks to " + node,
+            () -> cluster.administration().addDisks(node));
+    if (!disks.changed().isEmpty()) {
+      console.warn(
+          "what the file changes of %s holds from the next start of %s on"
+              .formatted(String.join(", ", disks.changed()), node));
+    }
+    printer(options)
+        .done(
+            disks.added().isEmpty()
+                ? "%s has no new disk under 'disks' in its configuration file".formatted(node)
+                : "%s now also uses %s".formatted(node, String.join(", ", disks.added())),
+            disks);
+  }
+
+  @Command(
       name = "add-master",
       description =
           "Makes a master that runs a member of the group. One that joins with a token asks for that by itself.")

@@ -16,14 +16,34 @@ import java.util.function.Supplier;
 ///
 /// @param checkpoint empties the write-ahead logs of its disks; called on the loop
 public record DatanodeRoutes(
-    EventLoop loop, Service datanode, Supplier<CompletableFuture<DatanodeStatus>> checkpoint) {
+    EventLoop loop, Service datanode, Supplier<CompletableFuture<DatanodeStatus>> checkpoint, DiskSource newDisks) {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   /// The disks of a datanode.
   record Disks(List<DatanodeStatus.Disk> disks) {}
 
+  /// What has come of the disks in a datanode's configuration file.
+  ///
+  /// @param added the names of those that it uses from now on
+  /// @param changed those that the file describes differently or not at all, which holds from its
+  ///   next start on
+  public record AddedDisks(List<String> added, List<String> changed) {}
+
+  /// Where a running datanode gets more disks.
+  @FunctionalInterface
+  public interface DiskSource {
+    /// Adds those that are new in its configuration file. Blocks.
+    AddedDisks add() throws IOException;
+  }
+
   public List<Route> routes() {
     return List.of(
+        Route.admin(
+            "POST",
+            "/api/v1/disks",
+            "Adds the disks that are new in its configuration file.",
+            AddedDisks.class,
+            _ -> newDisks.add()),
         Route.admin(
             "POST",
             "/api/v1/verify/all",

@@ -234,6 +234,18 @@ public final class Datanode implements Service {
     }
   }
 
+  /// Uses one more disk, whose store is empty. The masters learn of it with the next heartbeat.
+  public CompletableFuture<Done> add(Disk disk) {
+    return loaded.thenApply(done -> {
+      boolean wasTiered = isTiered();
+      table.add(disk);
+      if (!wasTiered) {
+        startTiering();
+      }
+      return done;
+    });
+  }
+
   /// What its next heartbeat would tell, with the use of each disk.
   public DatanodeStatus status() {
     return reporter.status();
@@ -278,9 +290,7 @@ public final class Datanode implements Service {
   private void serve() {
     var heartbeat = settings.timings().heartbeat();
     every(Duration.ZERO, heartbeat, reporter::beat);
-    if (table.disks().stream().anyMatch(ActiveDisk::isPerformance)) {
-      every(heartbeat, heartbeat, tiering::step);
-    }
+    startTiering();
     every(ReplicaTable.MEMORY, ReplicaTable.MEMORY.dividedBy(10), table::forget);
     var day = Duration.ofDays(1);
     var now = LocalTime.ofInstant(loop.now(), ZoneId.systemDefault());
@@ -288,6 +298,16 @@ public final class Datanode implements Service {
     every(
         Duration.ofSeconds(untilNight + loop.random().nextInt(3600)), day, scrubber::startNightly);
     loaded.complete(Done.DONE);
+  }
+
+  private void startTiering() {
+    if (isTiered()) {
+      every(settings.timings().heartbeat(), settings.timings().heartbeat(), tiering::step);
+    }
+  }
+
+  private boolean isTiered() {
+    return table.disks().stream().anyMatch(ActiveDisk::isPerformance);
   }
 
   private void every(Duration first, Duration period, Runnable task) {

@@ -28,6 +28,7 @@ final class ReplicaTable {
   static final Duration MEMORY = Duration.ofMinutes(10);
 
   private final EventLoop loop;
+  private final Datanode.Settings settings;
   private final Geometry geometry;
   private final Map<ActiveDisk, Usage> usage = new HashMap<>();
   private final List<ActiveDisk> disks = new ArrayList<>();
@@ -57,10 +58,13 @@ final class ReplicaTable {
   ReplicaTable(EventLoop loop, Datanode.Settings settings, List<Datanode.Disk> given) {
     this.loop = loop;
     this.geometry = settings.geometry();
-    for (var disk : given) {
-      disks.add(new ActiveDisk(loop, disk, settings, this::lose));
-      usage.put(disks.getLast(), new Usage());
-    }
+    this.settings = settings;
+    given.forEach(this::add);
+  }
+
+  void add(Datanode.Disk disk) {
+    disks.add(new ActiveDisk(loop, disk, settings, this::lose));
+    usage.put(disks.getLast(), new Usage());
   }
 
   List<ActiveDisk> disks() {

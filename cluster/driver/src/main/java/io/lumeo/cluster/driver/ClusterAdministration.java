@@ -1,5 +1,6 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.cluster.network.ApiCall;
 import io.lumeo.cluster.backup.BackupSummary;
 import io.lumeo.cluster.backup.DataBackupWriter;
 import io.lumeo.cluster.backup.MetadataArchive;
@@ -34,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// All methods throw [StorageFailure.Unreachable] if no master leads, except [#status] and [#node],
 /// which need any one master. Safe for use by several threads.
 public final class ClusterAdministration {
+  private static final Duration DISK_PATIENCE = Duration.ofMinutes(2);
+
   private final Masters masters;
 
   ClusterAdministration(Masters masters) {
@@ -200,6 +203,20 @@ public final class ClusterAdministration {
         node, scrub.running(), scrub.checkedBytes(), scrub.damagedBlocks(), scrub.lastFinished());
   }
 
+  /// Has a datanode that runs use the disks that are new in its configuration file.
+  ///
+  /// @throws StorageFailure.InvalidArgument if the file or a folder is wrong; none is added then
+  public AddedDisksView addDisks(String node) throws StorageFailure {
+    var address = requireDatanode(node).address();
+    var answer =
+        masters.with(
+            "add disks to " + node,
+            client ->
+                new ApiCall(client.credentials(), Peer.Role.DATANODE, address, DISK_PATIENCE)
+                    .post("/api/v1/disks"));
+    return new AddedDisksView(node, names(answer.get("added")), names(answer.get("changed")));
+  }
+
   /// An upgrade to the version of this program, which has not begun.
   public RollingUpgrade upgrade(RollingUpgrade.Settings settings) {
     return new RollingUpgrade(masters, settings);
@@ -266,10 +283,16 @@ public final class ClusterAdministration {
     return restore(List.of());
   }
 
-  private void requireDatanode(String node) throws StorageFailure {
-    if (node(node).role() != Peer.Role.DATANODE) {
+  private static List<String> names(@Nullable Object json) {
+    return json instanceof List<?> names ? names.stream().map(String::valueOf).toList() : List.of();
+  }
+
+  private NodeView requireDatanode(String node) throws StorageFailure {
+    var known = node(node);
+    if (known.role() != Peer.Role.DATANODE) {
       throw new StorageFailure.InvalidArgument(
           "%s is no datanode; name one that is".formatted(node));
     }
+    return known;
   }
 }

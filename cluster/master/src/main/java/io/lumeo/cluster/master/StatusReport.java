@@ -1,5 +1,6 @@
 package io.lumeo.cluster.master;
 
+import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Volume;
@@ -169,18 +170,27 @@ final class StatusReport {
       }
       return;
     }
+    // Replicas move from a full disk to another of their datanode by themselves.
+    var capacityTier =
+        datanode.status().disks().stream()
+            .filter(disk -> disk.failure() == null && !disk.performance())
+            .toList();
     for (var disk : datanode.status().disks()) {
       if (disk.failure() != null) {
         attention.add(
             "disk %s of datanode %s has failed (%s); replace it"
                 .formatted(disk.name(), node, disk.failure()));
-      } else if (!disk.performance()
-          && disk.usedBytes() * 100 > disk.capacityBytes() * FULL_PERCENT) {
+      } else if (!disk.performance() && isFull(List.of(disk)) && isFull(capacityTier)) {
         attention.add(
             "disk %s of datanode %s is more than %d %% full; delete snapshots, rebalance, or add a disk or a datanode"
                 .formatted(disk.name(), node, FULL_PERCENT));
       }
     }
+  }
+
+  private static boolean isFull(List<DatanodeStatus.Disk> disks) {
+    return disks.stream().mapToLong(DatanodeStatus.Disk::usedBytes).sum() * 100
+        > disks.stream().mapToLong(DatanodeStatus.Disk::capacityBytes).sum() * FULL_PERCENT;
   }
 
   private ClusterStatus.Healing healing(

@@ -127,7 +127,7 @@ public final class DatanodeRestore {
     if (open.size() == disks.size()) {
       return work.with(open);
     }
-    try (var store = DatanodeWiring.open(node, disks.get(open.size()))) {
+    try (var store = DiskFolders.open(node, disks.get(open.size()))) {
       open.add(store);
       return withStores(node, disks, open, work);
     }

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.node;
 
+import java.util.function.Consumer;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.api.DatanodeRoutes;
 import io.lumeo.cluster.datanode.Datanode;
@@ -22,13 +23,9 @@ import java.util.TreeMap;
 
 /// Puts a datanode together, and reports on it.
 final class DatanodeWiring implements NodeReport {
-  private static final System.Logger LOG = System.getLogger(DatanodeWiring.class.getName());
-
-  private static final long LEAST_CAPACITY_BYTES = 64 << 20;
-
   private final Datanode datanode;
   private final HeartbeatWatch heartbeats;
-  private final List<Datanode.Disk> disks;
+  private final OpenDisks disks;
   private final boolean asyncWal;
   private final SlidingMinute<Counters> recent;
 
@@ -36,7 +33,7 @@ final class DatanodeWiring implements NodeReport {
       EventLoop loop,
       Datanode datanode,
       HeartbeatWatch heartbeats,
-      List<Datanode.Disk> disks,
+      OpenDisks disks,
       boolean asyncWal) {
     this.disks = disks;
     this.asyncWal = asyncWal;
@@ -49,8 +46,7 @@ final class DatanodeWiring implements NodeReport {
   static void start(Node node, Credentials credentials, NodeConfiguration.DatanodeRole role)
       throws IOException {
     var configuration = node.configuration();
-    var opened = openDisks(node, role.disks(), role.readCacheBytes() / role.disks().size());
-    var disks = opened.working();
+    var disks = new OpenDisks(node, credentials.clusterUuid(), role);
     var loop = node.openLoop();
     var network =
         new HeartbeatWatch(
@@ -70,10 +66,14 @@ final class DatanodeWiring implements NodeReport {
                 configuration.timings(),
                 role.maxConcurrentWrites(),
                 role.readThreads()),
-            disks,
-            opened.failed());
+            disks.working(),
+            disks.unopened());
+    Consumer<Datanode.Disk> watch =
+        disk -> vitals.watch(disk.name(), () -> datanode.times(disk.name()));
+    Consumer<Datanode.Disk> use =
+        disk -> loop.execute(() -> loop.when(datanode.add(disk), _ -> watch.accept(disk), loop::fatal));
     loop.execute(() -> {
-      disks.forEach(disk -> vitals.watch(disk.name(), () -> datanode.times(disk.name())));
+      disks.working().forEach(watch);
       datanode.start();
       CertificateUpkeep.start(loop, network, credentials, configuration.masters());
     });
@@ -82,66 +82,8 @@ final class DatanodeWiring implements NodeReport {
         credentials,
         datanode,
         new DatanodeWiring(loop, datanode, network, disks, role.asyncWal()),
-        new DatanodeRoutes(loop, datanode, datanode::checkpoint).routes());
+        new DatanodeRoutes(loop, datanode, datanode::checkpoint, () -> disks.addNew(use)).routes());
     node.atStop(datanode::stop);
-  }
-
-  private record Opened(List<Datanode.Disk> working, List<DatanodeStatus.Disk> failed) {}
-
-  /// A disk that cannot be opened counts as failed, and the masters repair what it held.
-  private static Opened openDisks(Node node, List<NodeConfiguration.Disk> wanted, long cacheBytes)
-      throws IOException {
-    var disks = new ArrayList<Datanode.Disk>();
-    var failed = new ArrayList<DatanodeStatus.Disk>();
-    for (var disk : wanted) {
-      try {
-        var store = node.own(open(node.configuration(), disk));
-        if (cacheBytes >= CachedStore.MIN_BYTES) {
-          store = node.own(new CachedStore(store, Geometry.STANDARD, cacheBytes));
-        }
-        disks.add(new Datanode.Disk(disk.name(), disk.performance(), store));
-      } catch (IOException e) {
-        if (disks.isEmpty() && disk.equals(wanted.getLast())) {
-          throw e;
-        }
-        LOG.log(Level.ERROR, "the disk {0} is left out: {1}", disk.name(), e.getMessage());
-        var why = "it cannot be opened: " + e.getMessage();
-        failed.add(
-            new DatanodeStatus.Disk(disk.name(), disk.performance(), disk.capacityBytes(), 0, why));
-      }
-    }
-    return new Opened(List.copyOf(disks), failed);
-  }
-
-  /// The mount point of a disk that is not mounted is an empty folder, which must not be filled: so
-  /// the data folder remembers the disks elsewhere.
-  static ExtentStore open(NodeConfiguration node, NodeConfiguration.Disk disk) throws IOException {
-    var note = node.dataFolder().resolve(disk.name() + ".in-use");
-    if (Files.exists(note) && !LoggedStore.exists(disk.folder())) {
-      throw new StorageException.NotFound(
-          "%s is empty, and was not before; mount it, or delete %s if it is a new disk"
-              .formatted(disk.folder(), note));
-    }
-    FolderLock.makePrivate(disk.folder());
-    var store = LoggedStore.openOrSetAside(disk.folder(), capacityBytes(disk), Geometry.STANDARD);
-    try {
-      if (!disk.folder().startsWith(node.dataFolder()) && Files.notExists(note)) {
-        ClusterFolder.write(note, disk.folder() + "\n");
-      }
-      return store;
-    } catch (IOException e) {
-      try (store) {
-        throw e;
-      }
-    }
-  }
-
-  private static long capacityBytes(NodeConfiguration.Disk disk) throws IOException {
-    long bytes =
-        disk.capacityBytes() > 0
-            ? disk.capacityBytes()
-            : Files.getFileStore(disk.folder()).getUsableSpace() / 10 * 9;
-    return Math.max(LEAST_CAPACITY_BYTES, bytes - bytes % Geometry.STANDARD.blockBytes());
   }
 
   @Override
@@ -165,7 +107,7 @@ final class DatanodeWiring implements NodeReport {
     metrics.gauges("disk_usage_percent", "How full a disk is.", "disk", usage);
     metrics.gauges("disk_failed", "1 for a disk that was taken out.", "disk", failed);
     var ticks = new TreeMap<String, Double>();
-    disks.forEach(disk -> ticks.put(disk.name(), (double) disk.store().snapshotTicksLeft()));
+    disks.working().forEach(disk -> ticks.put(disk.name(), (double) disk.store().snapshotTicksLeft()));
     metrics.gauges(
         "disk_snapshot_ticks_left",
         "How many more extents a disk can copy on write.",
@@ -199,7 +141,7 @@ final class DatanodeWiring implements NodeReport {
   private void measureCaches(Metrics metrics) {
     long hits = 0;
     long misses = 0;
-    for (var disk : disks) {
+    for (var disk : disks.working()) {
       if (disk.store() instanceof CachedStore cached) {
         hits += cached.counts().hits();
         misses += cached.counts().misses();

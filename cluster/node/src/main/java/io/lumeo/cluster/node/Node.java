@@ -38,16 +38,17 @@ public final class Node implements Closeable {
   private static final System.Logger LOG = System.getLogger(Node.class.getName());
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
-  private final NodeConfiguration configuration;
   private final Consumer<Throwable> onFatal;
   private final Interceptor interceptor;
-  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+  private final Parts parts;
+  private volatile NodeConfiguration configuration;
 
   private Node(
       NodeConfiguration configuration, Consumer<Throwable> onFatal, Interceptor interceptor) {
     this.interceptor = interceptor;
     this.configuration = configuration;
     this.onFatal = onFatal;
+    parts = new Parts(configuration.id());
   }
 
   /// Starts a node. One that has no certificate yet first joins with its token.
@@ -79,22 +80,7 @@ public final class Node implements Closeable {
   /// Stops cleanly. Every part is closed, even if one before it fails.
   @Override
   public void close() throws IOException {
-    var failures = new ArrayList<Exception>();
-    while (!parts.isEmpty()) {
-      try {
-        parts.pop().close();
-      } catch (Exception e) {
-        failures.add(e);
-      }
-    }
-    if (!failures.isEmpty()) {
-      var failure =
-          new IOException(
-              "%s has not stopped cleanly: %s"
-                  .formatted(configuration.id(), failures.getFirst().getMessage()));
-      failures.forEach(failure::addSuppressed);
-      throw failure;
-    }
+    parts.close();
   }
 
   private void start() throws IOException {
@@ -148,8 +134,14 @@ public final class Node implements Closeable {
     LOG.log(Level.INFO, "{0} has joined; its token is spent", configuration.id());
   }
 
+  /// What it runs by now.
   NodeConfiguration configuration() {
     return configuration;
+  }
+
+  /// Takes note of what has changed while it runs.
+  void reconfigure(NodeConfiguration.Role role) {
+    configuration = Records.with(configuration, "role", role);
   }
 
   Consumer<Throwable> onFatal() {
@@ -158,13 +150,12 @@ public final class Node implements Closeable {
 
   /// Closes `part` with the node.
   <T extends AutoCloseable> T own(T part) {
-    parts.push(part);
-    return part;
+    return parts.own(part);
   }
 
   /// Has the node wait for `step` when it is closed. A step that needs other nodes may never end.
   void atStop(Supplier<CompletableFuture<Done>> step) {
-    parts.push(() -> {
+    parts.<AutoCloseable>own(() -> {
       try {
         step.get().get(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       } catch (ExecutionException e) {

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// What the configuration file of a master, datanode or gateway says.
 ///
+/// @param file where it was read
 /// @param address the host name or IP address at which other nodes reach this one
 /// @param listen the address that its ports are bound to
 /// @param host the machine; replicas of an extent prefer different ones
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// @param logFolder null if it logs to standard error only
 /// @param apiTrustedAddresses IP addresses whose requests to the REST API need no certificate
 public record NodeConfiguration(
+    Path file,
     String id,
     String address,
     String listen,
@@ -94,6 +96,7 @@ public record NodeConfiguration(
     }
     var configuration =
         new NodeConfiguration(
+            file.toAbsolutePath(),
             id,
             address,
             keys.text("listen").orElse(address),

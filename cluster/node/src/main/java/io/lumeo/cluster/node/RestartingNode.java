@@ -28,13 +28,13 @@ public final class RestartingNode implements Closeable {
 
   private static final Duration LOOK_AGAIN = Duration.ofSeconds(1);
 
-  private final NodeConfiguration configuration;
   private final Consumer<Throwable> onFatal;
   private final ScheduledThreadPoolExecutor restarts =
       new ScheduledThreadPoolExecutor(
           1,
           Thread.ofPlatform().daemon().name("restart").factory(),
           new ThreadPoolExecutor.DiscardPolicy());
+  private volatile NodeConfiguration configuration;
   private @Nullable Node node;
   private boolean closed;
 
@@ -94,8 +94,11 @@ public final class RestartingNode implements Closeable {
   }
 
   private synchronized void closeFailed() {
-    try (var _ = node) {
+    try (var failed = node) {
       node = null;
+      if (failed != null) {
+        configuration = failed.configuration(); // with the disks that it has got meanwhile
+      }
     } catch (IOException e) {
       LOG.log(Level.WARNING, e.getMessage());
     }

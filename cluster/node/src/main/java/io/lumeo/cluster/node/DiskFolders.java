@@ -1,0 +1,155 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.node.NodeConfiguration.Disk;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.store.ExtentStore;
+import io.lumeo.cluster.store.LoggedStore;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/// Opens the folders of a datanode's disks, and refuses those that are not what they should be.
+final class DiskFolders {
+  private static final System.Logger LOG = System.getLogger(DiskFolders.class.getName());
+
+  private static final long LEAST_CAPACITY_BYTES = 64 << 20;
+
+  /// The name of an empty file goes on with the datanode and its cluster. A name cannot be torn.
+  private static final String OWNER = "owner.";
+
+  private DiskFolders() {}
+
+  /// Opens a disk unless its store is another datanode's, whose replicas this one would take for
+  /// its own or for garbage.
+  ///
+  /// @param cluster the uuid
+  static ExtentStore openOwn(NodeConfiguration node, String cluster, Disk disk) throws IOException {
+    var own = OWNER + node.id() + "@" + cluster;
+    var others =
+        names(disk.folder()).stream()
+            .filter(name -> name.startsWith(OWNER) && !name.equals(own))
+            .toList();
+    if (!others.isEmpty() && LoggedStore.exists(disk.folder())) {
+      throw new StorageException.InvalidArgument(
+          "%s is a disk of the datanode %s; give it back, or empty it"
+              .formatted(disk.folder(), others.getFirst().substring(OWNER.length())));
+    }
+    var store = open(node, disk);
+    try {
+      for (var other : others) {
+        Files.delete(disk.folder().resolve(other));
+      }
+      Files.write(disk.folder().resolve(own), new byte[0]);
+    } catch (IOException e) {
+      // A file system that is full must still give its replicas.
+      LOG.log(Level.WARNING, "the disk {0} is not marked as in use: {1}", disk.name(), e);
+    }
+    return store;
+  }
+
+  /// The mount point of a disk that is not mounted is an empty folder, which must not be filled: so
+  /// the data folder remembers the disks elsewhere.
+  static ExtentStore open(NodeConfiguration node, Disk disk) throws IOException {
+    var note = node.dataFolder().resolve(disk.name() + ".in-use");
+    if (Files.exists(note) && !LoggedStore.exists(disk.folder())) {
+      throw new StorageException.NotFound(
+          "%s is empty, and was not before; mount it, or delete %s if it is a new disk"
+              .formatted(disk.folder(), note));
+    }
+    FolderLock.makePrivate(disk.folder());
+    var store = LoggedStore.openOrSetAside(disk.folder(), capacityBytes(disk), Geometry.STANDARD);
+    try {
+      if (!disk.folder().startsWith(node.dataFolder()) && Files.notExists(note)) {
+        ClusterFolder.write(note, disk.folder() + "\n");
+      }
+      return store;
+    } catch (IOException e) {
+      try (store) {
+        throw e;
+      }
+    }
+  }
+
+  /// Refuses a folder that cannot be a new disk beside the others. Changes nothing.
+  static void requireNew(NodeConfiguration node, Disk disk, List<Disk> others) throws IOException {
+    var folder = real(disk.folder());
+    for (var other : others) {
+      var taken = real(other.folder());
+      if (folder.startsWith(taken) || taken.startsWith(folder)) {
+        throw refusal(
+            disk,
+            "it overlaps the folder of disk %s; give each disk its own".formatted(other.name()));
+      }
+    }
+    if (Files.exists(folder)) {
+      requireEmpty(disk);
+    } else if (!folder.startsWith(real(node.dataFolder()))) {
+      throw refusal(disk, "there is no such folder; mount the disk there");
+    }
+    for (var other : others) {
+      if (disk.capacityBytes() == 0 && device(folder).equals(device(other.folder()))) {
+        throw refusal(
+            disk,
+            "it is on the file system of disk %s, whose free space would count twice; mount its own, or give it a 'capacity'"
+                .formatted(other.name()));
+      }
+    }
+  }
+
+  private static void requireEmpty(Disk disk) throws IOException {
+    if (!Files.isDirectory(disk.folder()) || !Files.isWritable(disk.folder())) {
+      throw refusal(disk, "it is no folder that the datanode may write; give it to its user");
+    }
+    if (LoggedStore.exists(disk.folder())) {
+      throw refusal(disk, "it holds the replicas of a datanode; name another folder, or empty it");
+    }
+    for (var name : names(disk.folder())) {
+      // Of a store there can only be what an earlier attempt has left.
+      if (!name.equals("lost+found") && !name.startsWith("store.") && !name.startsWith(OWNER)) {
+        throw refusal(disk, "it holds other files; name an empty folder");
+      }
+    }
+  }
+
+  private static StorageException refusal(Disk disk, String why) {
+    return new StorageException.InvalidArgument(
+        "%s cannot be the disk %s: %s".formatted(disk.folder(), disk.name(), why));
+  }
+
+  private static List<String> names(Path folder) throws IOException {
+    if (!Files.isDirectory(folder)) {
+      return List.of();
+    }
+    try (var entries = Files.list(folder)) {
+      return entries.map(entry -> String.valueOf(entry.getFileName())).toList();
+    }
+  }
+
+  /// Without links, also if its end does not exist yet.
+  private static Path real(Path path) throws IOException {
+    var there = existing(path);
+    return there.toRealPath().resolve(there.relativize(path.toAbsolutePath())).normalize();
+  }
+
+  private static Object device(Path path) throws IOException {
+    return Files.getAttribute(existing(path), "unix:dev");
+  }
+
+  /// The path itself, or the nearest folder above it that exists.
+  private static Path existing(Path path) {
+    var there = path.toAbsolutePath();
+    var parent = there.getParent();
+    return parent == null || Files.exists(there) ? there : existing(parent);
+  }
+
+  private static long capacityBytes(Disk disk) throws IOException {
+    long bytes =
+        disk.capacityBytes() > 0
+            ? disk.capacityBytes()
+            : Files.getFileStore(disk.folder()).getUsableSpace() / 10 * 9;
+    return Math.max(LEAST_CAPACITY_BYTES, bytes - bytes % Geometry.STANDARD.blockBytes());
+  }
+}

@@ -1,0 +1,120 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.network.ApiCall;
+import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.protocol.DatanodeStatus.Disk;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.Timeouts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `lumeo cluster add-disks` on a real datanode.
+class AddingDisksTest {
+  private static final String NODE = "datanode-1";
+  private static final String ADD = "cluster add-disks " + NODE;
+  private static final Map<String, String> FIRST = Map.of("name", "disk-1", "capacity", "32G");
+
+  @TempDir Path folder;
+
+  private ClusterFixture cluster;
+  private NodeConfiguration datanode;
+
+  @BeforeEach
+  void start() throws IOException, StorageFailure {
+    cluster = ClusterFixture.start(folder, 1, 1);
+    datanode = cluster.nodes().layout().node(NODE);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    cluster.close();
+  }
+
+  @Test
+  void onlyAnEmptyFolderIsTakenAndItIsUsedAtOnceAndAfterARestart() throws Exception {
+    var empty = Files.createDirectories(folder.resolve("new/lost+found")).getParent();
+    refuseWhatIsWrong(Objects.requireNonNull(empty));
+
+    configure(List.of(FIRST, disk("disk-2", empty)));
+    var own = Credentials.load(datanode.certificates());
+    var notAnAdministrator =
+        new ApiCall(own, Peer.Role.DATANODE, datanode.endpoint(), Timeouts.HANG);
+    assertThatThrownBy(() -> notAnAdministrator.post("/api/v1/disks"))
+        .hasMessageContaining("administrator");
+    assertThat(cluster.lumeo(ADD)).contains("now also uses disk-2");
+    assertThat(cluster.lumeo(ADD)).contains("no new disk");
+
+    await().atMost(Timeouts.HANG).until(() -> disks().size() == 2);
+    cluster.lumeo("volume create v 1M -O replicas=1");
+    cluster.write("v", 0, 7);
+    await().atMost(Timeouts.HANG).until(() -> disks().getLast().usedBytes() > 0);
+
+    cluster.nodes().stop(NODE);
+    var foreign = folder.resolve("foreign");
+    Files.createFile(foreign.resolve("owner.datanode-9@elsewhere"));
+    configure(List.of(FIRST, disk("disk-2", empty), disk("disk-3", foreign)));
+    cluster.nodes().start(NodeConfiguration.read(datanode.file(), Peer.Role.DATANODE));
+    await().atMost(Timeouts.HANG).until(() -> disks().size() == 3);
+    assertThat(disks().getLast().failure()).contains("is a disk of the datanode datanode-9");
+    assertThat(cluster.read("v", 0)).isEqualTo(7);
+  }
+
+  private void refuseWhatIsWrong(Path empty) throws IOException {
+    var used = datanode.dataFolder().resolve("disk-1");
+    var foreign = Files.createDirectory(folder.resolve("foreign"));
+    Files.createFile(foreign.resolve("store.data"));
+    var wrong =
+        Map.of(
+            folder.resolve("missing"), "no such folder",
+            used.resolve("inner"), "overlaps the folder of disk disk-1",
+            datanode.dataFolder(), "overlaps the folder of disk disk-1",
+            Files.createSymbolicLink(folder.resolve("link"), used), "overlaps",
+            empty.resolve("lost+found"), "overlaps the folder of disk good",
+            used, "is that of another disk",
+            foreign, "holds the replicas",
+            datanode.certificates(), "holds other files",
+            datanode.file(), "no folder");
+    for (var each : wrong.entrySet()) {
+      configure(List.of(FIRST, disk("good", empty), disk("bad", each.getKey())));
+      assertThat(cluster.refused(ExitCode.USAGE, ADD)).contains(each.getValue());
+    }
+    configure(List.of(FIRST, Map.of("name", "unmounted", "path", empty.toString())));
+    assertThat(cluster.refused(ExitCode.USAGE, ADD)).contains("would count twice");
+    configure(List.of(disk("alone", empty)));
+    assertThat(cluster.refused(ExitCode.USAGE, ADD)).contains("disk-1 is missing");
+    assertThat(empty).isDirectoryNotContaining("glob:**/store.*");
+  }
+
+  /// Larger than the first, so that the next extent goes there.
+  private static Map<String, String> disk(String name, Path path) {
+    return Map.of("name", name, "path", path.toString(), "capacity", "40G");
+  }
+
+  private void configure(List<Map<String, String>> disks) throws IOException {
+    var keys = new LinkedHashMap<Object, Object>();
+    keys.putAll((Map<?, ?>) Objects.requireNonNull(Json.read(Files.readAllBytes(datanode.file()))));
+    keys.put("disks", disks);
+    Files.writeString(datanode.file(), Json.pretty(keys));
+  }
+
+  private List<Disk> disks() throws StorageFailure {
+    return cluster.administration().node(NODE).disks();
+  }
+}
