@@ -813,6 +813,16 @@ groups:
           summary: "A replica fails its checksums and is not mended yet: {{ $labels.object }} on {{ $labels.host }}"
           description: "Damaged blocks are never returned, and are lost if no other replica has them."
           next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: ZonesTooFew
+        expr: "lumeo_trouble{code=\"zones-too-few\"} >= 1"
+        for: 120s
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A cluster has too few zones for a rule of erasure coding: {{ $labels.object }} on {{ $labels.host }}"
+          description: "If one zone fails, coded files cannot be read until it is back."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
       - alert: WalAsync
         expr: "lumeo_trouble{code=\"wal-async\"} >= 1"
         for: 120s

@@ -113,6 +113,13 @@ class ClientCommandsTest {
   }
 
   @Test
+  void whoChoosesACodeIsToldWhatTheClusterLacksForIt() {
+    assertThat(cluster.lumeo("client rule coded/ --coding 6+3"))
+        .contains("6+3 needs 9 machines, and the cluster has 2");
+    assertThat(cluster.lumeo("client rule coded/ --remove")).doesNotContain("machines");
+  }
+
+  @Test
   void aPathCannotLeadADownloadOutOfItsFolder() throws Exception {
     var inner = Files.createDirectory(folder.resolve("inner"));
     cluster.lumeo("client upload DIR/two ../escaped");

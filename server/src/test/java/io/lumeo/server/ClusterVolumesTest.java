@@ -75,7 +75,9 @@ class ClusterVolumesTest {
         .hasSize(2)
         .allSatisfy(line -> assertThat(line).contains("thick", "512 MiB", "datanode-3"));
     assertThat(cluster.lumeo("cluster extents db")).containsPattern("^ *SLOT +EXTENT ");
-    assertThat(cluster.lumeo("volume export db")).startsWith("nbd+unix:///db?socket=");
+    assertThat(cluster.lumeo("volume export db"))
+        .startsWith("nbd+unix:///db?socket=" + cluster.nodes().layout().folder().nbdSocket())
+        .contains("file.reconnect-delay=600", "<reconnect delay='600'/>");
     assertThat(cluster.lumeo("pool show")).contains("replicas=1|2|3", "prefer-local=NAME");
   }
 
@@ -204,7 +206,10 @@ class ClusterVolumesTest {
     assertThat(cluster.lumeo("volume explain db"))
         .contains(
             "costs 1.5 GiB: 768 MiB alone and 768 MiB shared",
+            "count every replica",
             "take a snapshot",
+            "A thick clone shares what is reserved already",
+            "Deleting it frees 768 MiB of what it shares",
             "datanode-1/disk-1");
     cluster.lumeo("volume clone db@monday test -O thick");
     awaitAllocated(6 * EXTENT + 3 * BLOCK + clone.settledBytes());

@@ -79,6 +79,7 @@ public enum Trouble {
   DISK_FAILED,
   REPLICAS_MISSING,
   REPLICA_DAMAGED,
+  ZONES_TOO_FEW,
   WAL_ASYNC,
   CLUSTER_SLOW,
   // Only an agent sees these: they need a history or a configuration.

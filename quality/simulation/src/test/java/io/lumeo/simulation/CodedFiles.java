@@ -48,9 +48,13 @@ final class CodedFiles {
   }
 
   CodedFiles(Random random, int datanodes, Redundancy.Coding coding) {
+    this(random, datanodes, 1, coding);
+  }
+
+  CodedFiles(Random random, int datanodes, int zones, Redundancy.Coding coding) {
     this.random = random;
     this.coding = coding;
-    cluster = new SimulatedCluster(random, new Shape(GEOMETRY, 3, datanodes, 0, 1, 16 * 512));
+    cluster = new SimulatedCluster(random, new Shape(GEOMETRY, 3, datanodes, 0, 1, 16 * 512).withZones(zones));
     loop = new SimulatedLoop(cluster.clock, random);
     var network = cluster.network.from("client", new Peer(Peer.Role.ADMIN, "client"), loop);
     var masters = cluster.names(Peer.Role.MASTER);
@@ -124,6 +128,13 @@ final class CodedFiles {
 
   List<Flaw> verify(long id) throws ClusterException {
     return cluster.await(onLoop(() -> client.reader(id).check(0, uploaded.get(id).length)));
+  }
+
+  /// Writes the segments anew that have silent flaws, as `client verify` does.
+  void mend(List<Flaw> flaws) throws ClusterException {
+    for (long segment : flaws.stream().filter(Flaw::silent).map(Flaw::segment).distinct().toList()) {
+      cluster.await(onLoop(() -> client.rewrite(segment)));
+    }
   }
 
   FileHealth health(long id) throws ClusterException {

@@ -1,5 +1,8 @@
 package io.lumeo.simulation;
 
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Machines;
+import java.time.Duration;
 import static io.lumeo.simulation.Scenario.assertRefused;
 import static io.lumeo.simulation.Scenario.seconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -182,7 +185,7 @@ class ErasureCodingTest {
   }
 
   @SeededTest(seeds = 1, nightly = 20)
-  void wrongBytesUnderAGoodChecksumAreNeverGiven(Random random) throws IOException {
+  void wrongBytesUnderAGoodChecksumAreNeverGivenAndAreMended(Random random) throws IOException {
     var it = new CodedFiles(random, 5, 3, 2);
     long id = it.uploadCoded();
 
@@ -190,6 +193,49 @@ class ErasureCodingTest {
 
     it.assertReadable();
     assertThat(it.verify(id)).anyMatch(flaw -> flaw.problem().contains("do not fit"));
+
+    it.mend(it.verify(id));
+    it.seal();
+    it.awaitSettled();
+
+    assertThat(it.verify(id)).isEmpty();
+    it.assertReadable();
+  }
+
+  @SeededTest(seeds = 1, nightly = 20)
+  void aReplicaWithWrongBytesNeverBecomesTheStripe(Random random) throws IOException {
+    var it = new CodedFiles(random, 5, 3, 2);
+    long id = it.upload(256);
+    var slot = it.segment(id).slot();
+    var node = slot.current().get(random.nextInt(3)).node();
+    it.cluster.stores(node).getFirst().write(slot.pid(), 0, MemorySegment.ofArray(new byte[256]));
+
+    it.seal();
+    it.cluster.run(seconds(20));
+
+    assertThat(it.status().attention()).anyMatch(line -> line.contains("replicas differ"));
+    var flaws = it.verify(id);
+    assertThat(flaws).extracting(Flaw::node, Flaw::silent).containsOnly(tuple(node, true));
+    it.mend(flaws);
+    it.seal();
+    it.awaitSettled();
+    it.assertReadable();
+    assertThat(it.verify(id)).isEmpty();
+  }
+
+  @SeededTest(seeds = 1, nightly = 5)
+  void theStatusTellsOfARuleThatTheZonesAreTooFewFor(Random random) throws IOException {
+    var it = new CodedFiles(random, 5, 2, new Redundancy.Coding(2, 2, Duration.ZERO, 0));
+    it.change(rule(2, 2));
+    assertThat(it.status().attention()).isEmpty();
+
+    it.change(rule(3, 2));
+
+    assertThat(it.status().attention())
+        .singleElement()
+        .matches(Machines::isZoneShortage)
+        .asString()
+        .contains("coded 3+2", "leaves 1 without a place");
   }
 
   @SeededTest(seeds = 2, nightly = 50)
@@ -256,5 +302,10 @@ class ErasureCodingTest {
     int count = it.stripe(id).fragments().size();
     return new ArrayList<>(
         IntStream.range(0, count).mapToObj(fragment -> it.holder(id, fragment)).toList());
+  }
+
+  private static FileChange rule(int data, int parity) {
+    var redundancy = new Redundancy(3, new Redundancy.Coding(data, parity, Duration.ZERO, 0));
+    return new FileChange.SetRule(new FolderRule("a/", Duration.ZERO, Duration.ZERO, redundancy));
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
@@ -200,7 +201,7 @@ public final class ClientCommands {
       name = "verify",
       description = {
         "Reads every replica or fragment of a file, and proves its checksums.",
-        "It ends with 14 if one is damaged, and with 15 if one is missing or does not answer."
+        "What is damaged is mended from the others. It ends with 14 if one was damaged, and with 15 if one is missing or does not answer."
       })
   int verify(
       @Mixin ClusterOptions options,
@@ -213,8 +214,9 @@ public final class ClientCommands {
             files -> {
               var file = FileNames.file(files, name);
               try (var bar = bar(options)) {
+                var flaws = files.verify(file, done -> bar.report(name, done, file.sizeBytes()));
                 return new FileText.Verified(
-                    file, files.verify(file, done -> bar.report(name, done, file.sizeBytes())));
+                    file, flaws, files.mend(file, flaws, (done, all) -> bar.report("mending", done, all)));
               }
             });
     var printer = options.output().to(console);
@@ -283,7 +285,10 @@ public final class ClientCommands {
               description = YES)
           boolean yes)
       throws StorageFailure, IOException {
-    change(options, "file.rule", options.what(), yes, changes -> changes.rule(options));
+    var made = change(options, "file.rule", options.what(), yes, changes -> changes.rule(options));
+    if (made instanceof FolderRule rule && rule.redundancy().coding() != null) {
+      cluster(options).administration().shortage(rule.redundancy().coding()).ifPresent(console::warn);
+    }
   }
 
   @Command(
@@ -307,7 +312,7 @@ public final class ClientCommands {
     FileChanges.Agreed of(FileChanges changes) throws IOException;
   }
 
-  private void change(
+  private Record change(
       ClusterOptions options, String verb, String what, boolean yes, Preparation preparation)
       throws StorageFailure, IOException {
     var cluster = cluster(options);
@@ -321,6 +326,7 @@ public final class ClientCommands {
                   return cluster.change(verb, "files", what, () -> make(what, agreed));
                 });
     options.output().to(console).done(outcome.sentence(), outcome.result());
+    return outcome.result();
   }
 
   private static FileChanges.Outcome make(String what, FileChanges.Agreed change)

@@ -1,5 +1,6 @@
 package io.lumeo.cli.cluster;
 
+import java.util.Objects;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cluster.driver.ClusterView;
@@ -29,7 +30,7 @@ final class ClusterText {
           Column.text("ZONE", NodeView::zone),
           Column.<NodeView>text("HOST", NodeView::host).ifWide(),
           Column.number("SIZE", node -> size(node, ClusterStatus.Space::validBytes)),
-          Column.number("ALLOCATED", node -> size(node, ClusterStatus.Space::allocatedBytes)),
+          Column.number("ALLOCATED", ClusterText::allocated),
           Column.<NodeView>number("ON DISK", node -> size(node, ClusterStatus.Space::usedBytes))
               .ifWide(),
           Column.number("EXTENTS", NodeView::extents),
@@ -61,11 +62,7 @@ final class ClusterText {
   private ClusterText() {}
 
   static void status(ClusterView cluster, Printer printer) {
-    printer.line(
-        "health:   "
-            + (cluster.healthReason().isEmpty()
-                ? "ok"
-                : Records.word(cluster.health()) + ": " + cluster.healthReason()));
+    printer.line("health:   " + health(cluster));
     printer.line(
         "masters:  "
             + (cluster.leader() == null
@@ -80,6 +77,25 @@ final class ClusterText {
       printer.line("");
       printer.steps("Needs you:", cluster.attention());
     }
+  }
+
+  private static String health(ClusterView cluster) {
+    if (!cluster.healthReason().isEmpty()) {
+      return Records.word(cluster.health()) + ": " + cluster.healthReason();
+    }
+    return cluster.attention().isEmpty() ? "ok" : "ok for now, but see what needs you below";
+  }
+
+  /// What a datanode that is down last held counts until it is back to delete it, or is removed.
+  private static @Nullable String allocated(NodeView node) {
+    var size = size(node, ClusterStatus.Space::allocatedBytes);
+    var space = node.space();
+    boolean leftOver =
+        node.state() == NodeView.State.DOWN
+            && Objects.equals(node.extents(), 0)
+            && space != null
+            && space.allocatedBytes() > 0;
+    return leftOver ? size + " of old replicas" : size;
   }
 
   /// The one that all nodes run, or each with its nodes.

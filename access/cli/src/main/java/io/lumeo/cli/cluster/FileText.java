@@ -72,7 +72,9 @@ final class FileText {
   record Status(Health.State health, String healthReason, @Nullable FileTotals files) {}
 
   /// What `verify` prints for programs.
-  record Verified(FileVersion file, List<Flaw> flaws) {}
+  ///
+  /// @param rewritten the flaws that are gone because their bytes were written anew
+  record Verified(FileVersion file, List<Flaw> flaws, List<Flaw> rewritten) {}
 
   static final List<Column<Row>> ROWS =
       List.of(
@@ -138,8 +140,14 @@ final class FileText {
       printer.line(of(verified.file()) + " is sound everywhere");
     } else {
       printer.table(verified.flaws(), FLAWS);
-      printer.line(
-          "The cluster mends what it can from the others; 'lumeo cluster status' shows how far it is.");
+      if (!verified.rewritten().isEmpty()) {
+        printer.line(
+            "Wrong bytes had a good checksum on their datanode, and are mended from the right ones; test the memory of the machines.");
+      }
+      if (verified.rewritten().size() < verified.flaws().size()) {
+        printer.line(
+            "The cluster mends what it can from the others; 'lumeo cluster status' shows how far it is.");
+      }
     }
   }
 

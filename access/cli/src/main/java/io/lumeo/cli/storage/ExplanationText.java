@@ -1,5 +1,6 @@
 package io.lumeo.cli.storage;
 
+import java.util.Optional;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.storage.SpaceExplanation;
@@ -21,6 +22,7 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
                 Words.bytes(volume.uniqueBytes() + volume.sharedBytes()),
                 Words.bytes(volume.uniqueBytes()),
                 Words.bytes(volume.sharedBytes())));
+    printer.line("Its size and what it holds count once; all other figures count every replica.");
     if (volume.debtBytes() > 0) {
       printer.line(
           "%s of it could not be reserved, so writes may find no space; free or add some."
@@ -31,7 +33,7 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
         List.of(
             Column.number("EXTENTS", Part::extents),
             Column.number("REPLICAS", Part::replicas),
-            Column.number("HOLD", part -> Words.bytes(part.heldBytes())),
+            Column.number("REPLICAS HOLD", part -> Words.bytes(part.heldBytes())),
             Column.number("COST", part -> Words.bytes(part.costBytes())),
             Column.text("BECAUSE", ExplanationText::because)));
     table(
@@ -42,6 +44,10 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
             Column.number("IN THE END", effect -> signed(effect.settledBytes())),
             Column.number("ON FIRST WRITES", effect -> signed(effect.firstWriteBytes())),
             Column.text("REFUSED", Effect::refusal)));
+    if (volume.parts().stream().anyMatch(part -> !part.thin())) {
+      printer.line("");
+      volume.effects().forEach(effect -> reason(effect).ifPresent(printer::line));
+    }
     table(
         volume.diskLosses(),
         List.of(
@@ -56,6 +62,22 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
       printer.line("");
       printer.table(rows, columns);
     }
+  }
+
+  /// Where reservations make a figure surprising.
+  private Optional<String> reason(Effect effect) {
+    return switch (effect.action()) {
+      case SNAPSHOT, THIN_CLONE -> Optional.empty();
+      case THICK_CLONE ->
+          Optional.of(
+              "A thick clone shares what is reserved already. It reserves each extent for itself at the first write, from the room kept for repair if need be.");
+      case DELETE ->
+          Optional.of(-effect.settledBytes() - volume.uniqueBytes())
+              .filter(bytes -> bytes > 0)
+              .map(bytes ->
+                  "Deleting it frees %s of what it shares: those extents stay, but only it has them reserved whole, and without it they cost what they hold."
+                      .formatted(Words.bytes(bytes)));
+    };
   }
 
   private static String because(Part part) {

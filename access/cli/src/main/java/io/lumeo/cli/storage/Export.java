@@ -1,5 +1,6 @@
 package io.lumeo.cli.storage;
 
+import io.lumeo.storage.Capability;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
@@ -18,18 +19,28 @@ import java.util.Objects;
 public record Export(String address, boolean readOnly, String qemu, String libvirt) {
   private static final String SOCKET = "socket=";
 
+  /// How long a guest's requests wait for another gateway. Without it they fail at once.
+  private static final int RECONNECT_SECONDS = 600;
+
   /// @throws StorageFailure.Unreachable if no client can reach the volume now
   static Export of(NameResolver names, Volume volume) throws StorageFailure {
     var address = volume.attributes().address();
     if (address == null) {
       throw unreachable(names, volume);
     }
-    var drive = "file=%s,format=raw,if=virtio,".formatted(address.replace(",", ",,"));
+    boolean failsOver =
+        address.startsWith("nbd")
+            && names.inventory().pool(volume.pool()).filter(pool -> pool.capabilities().contains(Capability.NODES)).isPresent();
+    var drive =
+        "file=%s,%sformat=raw,if=virtio,"
+            .formatted(
+                address.replace(",", ",,"),
+                failsOver ? "file.reconnect-delay=" + RECONNECT_SECONDS + "," : "");
     return new Export(
         address,
         volume.readOnly(),
         drive + (volume.readOnly() ? "readonly=on" : "discard=unmap"),
-        disk(address, volume.readOnly()));
+        disk(address, volume.readOnly(), failsOver));
   }
 
   List<String> lines() {
@@ -51,7 +62,7 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
     return new StorageFailure.Unreachable("no client can reach %s now%s".formatted(name, remedy));
   }
 
-  private static String disk(String address, boolean readOnly) {
+  private static String disk(String address, boolean readOnly, boolean failsOver) {
     boolean isDevice = address.startsWith("/");
     return """
     <disk type='%s' device='disk'>
@@ -61,12 +72,12 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
     """
         .formatted(
             isDevice ? "block" : "network",
-            (isDevice ? "<source dev='%s'/>".formatted(xml(address)) : source(URI.create(address)))
+            (isDevice ? "<source dev='%s'/>".formatted(xml(address)) : source(URI.create(address), failsOver))
                 .indent(2),
             readOnly ? "  <readonly/>\n" : "");
   }
 
-  private static String source(URI uri) {
+  private static String source(URI uri, boolean failsOver) {
     var query = Objects.requireNonNullElse(uri.getQuery(), "");
     var host =
         query.startsWith(SOCKET)
@@ -75,12 +86,13 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
                 .formatted(
                     xml(uri.getHost().replaceAll("[\\[\\]]", "")),
                     uri.getPort() < 0 ? "" : " port='%d'".formatted(uri.getPort()));
-    return "<source protocol='%s' name='%s'%s>\n  <host %s/>\n</source>"
+    return "<source protocol='%s' name='%s'%s>\n  <host %s/>\n%s</source>"
         .formatted(
             uri.getScheme().startsWith("nbd") ? "nbd" : xml(uri.getScheme()),
             xml(uri.getPath().substring(1)),
             uri.getScheme().startsWith("nbds") ? " tls='yes'" : "",
-            host);
+            host,
+            failsOver ? "  <reconnect delay='" + RECONNECT_SECONDS + "'/>\n" : "");
   }
 
   private static String xml(String text) {

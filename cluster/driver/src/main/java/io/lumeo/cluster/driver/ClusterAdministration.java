@@ -1,5 +1,8 @@
 package io.lumeo.cluster.driver;
 
+import java.util.Optional;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Machines;
 import io.lumeo.cluster.network.ApiCall;
 import io.lumeo.cluster.backup.BackupSummary;
 import io.lumeo.cluster.backup.DataBackupWriter;
@@ -220,6 +223,11 @@ public final class ClusterAdministration {
   /// An upgrade to the version of this program, which has not begun.
   public RollingUpgrade upgrade(RollingUpgrade.Settings settings) {
     return new RollingUpgrade(masters, settings);
+  }
+
+  /// What the machines and zones of the cluster lack for this code; empty if nothing.
+  public Optional<String> shortage(Redundancy.Coding code) throws StorageFailure {
+    return Machines.of(masters.status().datanodes()).shortage(code);
   }
 
   /// Work with the files of a cluster.

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.driver;
 
+import java.util.Optional;
 import io.lumeo.cluster.protocol.AdminRequest.Volumes;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.VolumeInfo;
@@ -29,7 +30,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// Converts a cluster to the storage model: one thin pool, whose sizes count every replica.
-record ClusterInventory(ClusterStatus status) {
+///
+/// @param floating null if clients know only the gateways themselves
+record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating) {
   static final String POOL = "pool";
 
   private static final PoolTraits TRAITS =
@@ -47,6 +50,10 @@ record ClusterInventory(ClusterStatus status) {
               "lumeo cluster status",
               "Add a disk or a datanode to the cluster."),
           VolumeOptions.ALL);
+
+  ClusterInventory(ClusterStatus status) {
+    this(status, null);
+  }
 
   /// Volumes are in the order of their creation.
   Inventory of(String system, Volumes volumes, Instant now) {
@@ -156,19 +163,26 @@ record ClusterInventory(ClusterStatus status) {
     return can;
   }
 
-  /// At the gateway that has its lease, else at any that is up.
+  /// At the gateway that has its lease, else at any that is up; by the floating socket if that leads
+  /// there.
   private @Nullable String address(VolumeInfo volume) {
     if (volume.trashed()) {
       return null;
     }
     return status.gateways().stream()
         .filter(ClusterStatus.Gateway::up)
-        .min(Comparator.comparing(gateway -> !gateway.node().equals(volume.gateway())))
-        .map(gateway ->
-            gateway
-                .uri()
-                .replace("{name}", URLEncoder.encode(volume.name(), StandardCharsets.UTF_8)))
+        .min(
+            Comparator.comparing((ClusterStatus.Gateway it) -> !it.node().equals(volume.gateway()))
+                .thenComparing(it -> floatingTo(it).isEmpty()))
+        .map(gateway -> floatingTo(gateway).orElse(gateway.uri()))
+        .map(uri -> uri.replace("{name}", URLEncoder.encode(volume.name(), StandardCharsets.UTF_8)))
         .orElse(null);
+  }
+
+  private Optional<String> floatingTo(ClusterStatus.Gateway gateway) {
+    return Optional.ofNullable(floating)
+        .filter(socket -> socket.gateway().equals(gateway.node()))
+        .map(FloatingSocket::uri);
   }
 
   /// What `pool show` adds.

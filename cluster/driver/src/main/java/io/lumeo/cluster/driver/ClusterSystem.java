@@ -50,6 +50,7 @@ final class ClusterSystem implements StorageSystem {
   private static final int CHEAP_VOLUMES = 1000;
 
   private final String name;
+  private final Path credentials;
   private final Masters masters;
   private final VolumeContent content;
   private final ClusterChanges changes;
@@ -73,6 +74,7 @@ final class ClusterSystem implements StorageSystem {
       Path state,
       InstantSource clock) {
     this.name = name;
+    this.credentials = credentials;
     this.masters = new Masters(credentials);
     this.content = new VolumeContent(masters);
     this.changes = new ClusterChanges(name, masters, content);
@@ -111,8 +113,9 @@ final class ClusterSystem implements StorageSystem {
       var volumes = masters.volumes(status.stale());
       var byUuid = new HashMap<String, VolumeInfo>();
       volumes.volumes().forEach(volume -> byUuid.put(volume.uuid(), volume));
+      var floating = FloatingSocket.find(credentials, status.gateways()).orElse(null);
       var look =
-          new Look(status, new ClusterInventory(status).of(name, volumes, clock.instant()), byUuid);
+          new Look(status, new ClusterInventory(status, floating).of(name, volumes, clock.instant()), byUuid);
       lastLook = look;
       isQuick = !status.stale() && byUuid.size() < CHEAP_VOLUMES;
       return look;

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.cluster.protocol.Machines;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
@@ -114,6 +115,16 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
                 "Set it to 'sync' and restart the datanode, unless the volumes can be made again."));
       }
     }
+    status.attention().stream()
+        .filter(Machines::isZoneShortage)
+        .findFirst()
+        .ifPresent(line ->
+            all.add(
+                new Problem(
+                    Trouble.ZONES_TOO_FEW,
+                    ClusterInventory.POOL,
+                    line.substring(0, line.indexOf(';')),
+                    "Add machines in other zones, or choose a rule with more parity.")));
     all.addAll(Slowness.of(status.vitals()));
     return all;
   }

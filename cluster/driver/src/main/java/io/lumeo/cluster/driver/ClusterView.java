@@ -43,7 +43,7 @@ public record ClusterView(
       List<ClusterStatus.Wait> waiting) {}
 
   static ClusterView of(ClusterStatus status) {
-    var health = ClusterTroubles.of(status).health();
+    var health = health(status);
     var healing = status.healing();
     return new ClusterView(
         status.uuid(),
@@ -65,6 +65,17 @@ public record ClusterView(
             healing.copies(),
             healing.waiting()),
         NodeView.all(status));
+  }
+
+  /// A datanode that has just fallen silent is nothing for alerts yet, but who looks is told.
+  private static Health health(ClusterStatus status) {
+    var health = ClusterTroubles.of(status).health();
+    var unheard = status.unheardDatanodes();
+    return health.isOk() && !unheard.isEmpty()
+        ? new Health(
+            Health.State.DEGRADED,
+            "%s is silent, and may be down".formatted(unheard.getFirst()))
+        : health;
   }
 
   /// The node of that name.

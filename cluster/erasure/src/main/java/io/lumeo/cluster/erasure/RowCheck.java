@@ -16,6 +16,10 @@ import java.util.concurrent.CompletableFuture;
 /// @param unread the replicas of fragments that could not be read
 /// @param consistent false if what was read has good checksums, but does not fit together
 public record RowCheck(List<Unread> unread, boolean consistent) {
+  /// Not the replicas that the fragments were made of: one may have wrong bytes under a good
+  /// checksum, and the others are about to be deleted.
+  private static final int SECOND_OPINION = 1;
+
   /// A replica of a fragment that has failed.
   public record Unread(int fragment, String node, ClusterException failure) {}
 
@@ -43,7 +47,7 @@ public record RowCheck(List<Unread> unread, boolean consistent) {
         .thenCompose(_ ->
             original == null
                 ? completedFuture(first(stripe.data(), blocks))
-                : reader.originalRow(stripe, original, row))
+                : reader.originalRow(stripe, original, row, SECOND_OPINION))
         .thenCompose(known ->
             reader
                 .loop()

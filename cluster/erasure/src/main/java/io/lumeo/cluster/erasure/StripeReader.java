@@ -74,9 +74,9 @@ public final class StripeReader {
       return new Gathering(this, stripe, range).decode();
     }
     if (fragment < stripe.data()) {
-      return originalBlock(stripe, original, row * stripe.data() + fragment);
+      return originalBlock(stripe, original, row * stripe.data() + fragment, 0);
     }
-    return originalRow(stripe, original, row).thenCompose(data -> derive(stripe, data, fragment));
+    return originalRow(stripe, original, row, 0).thenCompose(data -> derive(stripe, data, fragment));
   }
 
   /// Reads a row of every replica of every fragment, and proves that they fit one another and, if
@@ -105,13 +105,15 @@ public final class StripeReader {
   }
 
   /// The data blocks of a row, by fragment.
+  ///
+  /// @param turn another gets each block from another replica, where there is one
   CompletableFuture<SortedMap<Integer, MemorySegment>> originalRow(
-      Stripe stripe, Slot original, int row) {
+      Stripe stripe, Slot original, int row, int turn) {
     var data = new TreeMap<Integer, MemorySegment>();
     var reads =
         IntStream.range(0, stripe.data())
             .mapToObj(fragment ->
-                originalBlock(stripe, original, row * stripe.data() + fragment)
+                originalBlock(stripe, original, row * stripe.data() + fragment, turn)
                     .thenAccept(bytes -> data.put(fragment, bytes)))
             .toList();
     return all(reads).thenApply(_ -> data);
@@ -153,12 +155,12 @@ public final class StripeReader {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
   }
 
-  private CompletableFuture<MemorySegment> originalBlock(Stripe stripe, Slot original, int block) {
+  private CompletableFuture<MemorySegment> originalBlock(Stripe stripe, Slot original, int block, int turn) {
     if (block >= stripe.blocks()) {
       return completedFuture(MemorySegment.ofArray(new byte[blockBytes]));
     }
     var replicas = new ArrayList<>(original.current());
-    Collections.rotate(replicas, block);
+    Collections.rotate(replicas, block + turn);
     replicas.sort(Comparator.comparingInt(this::rank));
     return fromAny(original, replicas.iterator(), block, true);
   }

@@ -142,18 +142,31 @@ public final class ClusterFiles implements FileStore, Closeable {
   ///
   /// @param progress is told how many bytes of the file are done
   public List<Flaw> verify(FileVersion file, LongConsumer progress) throws IOException {
-    var reader = reader(file);
-    var flaws = new ArrayList<Flaw>();
-    for (long done = 0; done < file.sizeBytes(); ) {
-      long position = done;
-      int length = (int) Math.min(windowBytes(), file.sizeBytes() - done);
-      calls.call(() -> reader.check(position, length)).stream()
-          .sorted(Comparator.comparingLong(Flaw::position).thenComparing(Flaw::node))
-          .forEach(flaw -> flaw.addTo(flaws));
-      done += length;
-      progress.accept(done);
+    return verify(reader(file), 0, file.sizeBytes(), progress);
+  }
+
+  /// Mends the [silent][Flaw#silent] among the flaws that [#verify] has found; the masters mend the
+  /// others.
+  ///
+  /// @param progress is told how many segments are written anew, and of how many
+  /// @return those that are gone, as reading them again has shown
+  public List<Flaw> mend(FileVersion file, List<Flaw> flaws, BiConsumer<Long, Long> progress)
+      throws IOException {
+    var silent = flaws.stream().filter(Flaw::silent).toList();
+    var segments = silent.stream().map(Flaw::segment).distinct().toList();
+    long done = 0;
+    for (long segment : segments) {
+      progress.accept(done++, (long) segments.size());
+      calls.call(() -> client.rewrite(segment));
     }
-    return flaws;
+    var gone = new ArrayList<Flaw>();
+    for (var flaw : silent) {
+      var left = verify(reader(file), flaw.position(), flaw.position() + flaw.lengthBytes(), _ -> {});
+      if (left.stream().noneMatch(Flaw::damaged)) {
+        gone.add(flaw);
+      }
+    }
+    return gone;
   }
 
   @Override
@@ -350,6 +363,21 @@ public final class ClusterFiles implements FileStore, Closeable {
     });
     calls.end("the client of the files was closed");
     atClose.run();
+  }
+
+  private List<Flaw> verify(FileReader reader, long from, long end, LongConsumer progress)
+      throws IOException {
+    var flaws = new ArrayList<Flaw>();
+    for (long done = from; done < end; ) {
+      long position = done;
+      int length = (int) Math.min(windowBytes(), end - done);
+      calls.call(() -> reader.check(position, length)).stream()
+          .sorted(Comparator.comparingLong(Flaw::position).thenComparing(Flaw::node))
+          .forEach(flaw -> flaw.addTo(flaws));
+      done += length;
+      progress.accept(done);
+    }
+    return flaws;
   }
 
   private record Stored(FileRequest.Changed changed, long sizeBytes, String etag) {}

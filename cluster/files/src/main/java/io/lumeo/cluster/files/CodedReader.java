@@ -46,7 +46,7 @@ final class CodedReader {
     var flaws = new LinkedHashSet<Flaw>();
     for (var fragment : stripe.fragments()) {
       if (fragment.current().isEmpty()) {
-        flaws.add(flaw(chunk, "", false, name(stripe, fragment.index()) + " is missing"));
+        flaws.add(Flaw.of(chunk, "", false, name(stripe, fragment.index()) + " is missing"));
       }
     }
     var checks = new ArrayList<CompletableFuture<?>>();
@@ -63,7 +63,7 @@ final class CodedReader {
             failure -> {
               boolean damaged = failure.code() == Code.DAMAGED;
               return completedFuture(
-                  flaws.add(flaw(chunk, "", damaged, "too few fragments give these bytes")));
+                  flaws.add(Flaw.of(chunk, "", damaged, "too few fragments give these bytes")));
             }));
     return Surroundings.all(checks).thenApply(_ -> List.copyOf(flaws));
   }
@@ -88,10 +88,10 @@ final class CodedReader {
     for (var unread : found.unread()) {
       boolean damaged = unread.failure().code() == Code.DAMAGED;
       var problem = name(stripe, unread.fragment()) + (damaged ? " is damaged" : " cannot be read");
-      flaws.add(flaw(chunk, unread.node(), damaged, problem));
+      flaws.add(Flaw.of(chunk, unread.node(), damaged, problem));
     }
     if (!found.consistent()) {
-      flaws.add(flaw(chunk, "", true, "the fragments do not fit one another"));
+      flaws.add(Flaw.ofSilentDamage(chunk, "", "the fragments do not fit one another"));
     }
     return flaws;
   }
@@ -99,11 +99,6 @@ final class CodedReader {
   private static String name(Stripe stripe, int fragment) {
     return "fragment %d of %s (extent %d)"
         .formatted(fragment + 1, stripe.code(), stripe.fragments().get(fragment).pid());
-  }
-
-  private static Flaw flaw(Chunk chunk, String node, boolean damaged, String problem) {
-    return new Flaw(
-        chunk.position(), chunk.lengthBytes(), chunk.segment().id(), node, damaged, problem);
   }
 
   private static CompletableFuture<MemorySegment> unreadable(

@@ -48,6 +48,14 @@ final class Compactor {
         });
   }
 
+  /// Moves all spans out of a segment, sparse or not. Each is proved by its uploader's checksums on
+  /// the way; one that nobody has right stays.
+  CompletableFuture<Done> evacuate(long segment) {
+    var result = new CompletableFuture<Boolean>();
+    compact(segment, 0, result);
+    return result.thenApply(_ -> Done.DONE);
+  }
+
   private void compact(long segment, int fromOffset, CompletableFuture<Boolean> result) {
     var moved =
         around.ask(new FileRequest.ListSpans(segment, fromOffset)).thenCompose(this::moveSome);
@@ -90,6 +98,7 @@ final class Compactor {
             .map(chunk -> reader.read(chunk).thenApply(copy.asSlice(chunk.position())::copyFrom))
             .toList();
     var writer = writers.apply(chunks.getFirst().segment().redundancy());
+    writer.avoid(span.segment());
     var moved =
         Surroundings.all(reads)
             .thenCompose(_ ->

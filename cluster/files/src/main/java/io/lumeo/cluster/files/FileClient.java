@@ -89,6 +89,12 @@ public final class FileClient {
     return compactor.compactOne();
   }
 
+  /// Writes all bytes of files in a segment anew, from the replicas or fragments that have them as
+  /// they were uploaded. That mends a [silent][Flaw#silent] flaw, also for its neighbours.
+  public CompletableFuture<Done> rewrite(long segment) {
+    return compactor.evacuate(segment);
+  }
+
   /// Compacts whatever becomes sparse, until [#stop].
   public void compactForever() {
     around.loop().schedule(around.timings().scan(), this::compactNext);

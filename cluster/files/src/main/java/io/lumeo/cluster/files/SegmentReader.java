@@ -23,6 +23,8 @@ import java.util.stream.Collectors;
 /// datanode refuses if its replica is older or incomplete, and the uploader's checksum has the last
 /// word.
 final class SegmentReader {
+  private static final String WRONG_BYTES = "not the bytes that were uploaded";
+
   private final Surroundings around;
   private final CodedReader coded;
 
@@ -54,7 +56,7 @@ final class SegmentReader {
     int wanted = chunk.segment().redundancy().replicas();
     if (replicas.size() < wanted) {
       flaws.add(
-          flaw(chunk, "", false, "only %d of %d replicas".formatted(replicas.size(), wanted)));
+          Flaw.of(chunk, "", false, "only %d of %d replicas".formatted(replicas.size(), wanted)));
     }
     var reads = new ArrayList<CompletableFuture<Boolean>>();
     for (var replica : replicas) {
@@ -99,7 +101,7 @@ final class SegmentReader {
         .thenCompose(data ->
             chunk.matches(data.bytes())
                 ? completedFuture(data.bytes())
-                : ClusterException.failure(Code.DAMAGED, "not the bytes that were uploaded"));
+                : ClusterException.failure(Code.DAMAGED, WRONG_BYTES));
   }
 
   /// Those that answer first, then those on this machine; the rest share the load by extent.
@@ -130,15 +132,14 @@ final class SegmentReader {
   }
 
   private static Flaw flaw(Chunk chunk, Replica replica, ClusterException failure) {
-    return flaw(
+    if (WRONG_BYTES.equals(failure.getMessage())) {
+      return Flaw.ofSilentDamage(chunk, replica.node(), WRONG_BYTES);
+    }
+    return Flaw.of(
         chunk,
         replica.node(),
         failure.code() == Code.DAMAGED,
         failure.code() == Code.UNREACHABLE ? "no answer" : String.valueOf(failure.getMessage()));
   }
 
-  private static Flaw flaw(Chunk chunk, String node, boolean damaged, String problem) {
-    return new Flaw(
-        chunk.position(), chunk.lengthBytes(), chunk.segment().id(), node, damaged, problem);
-  }
 }

@@ -64,6 +64,7 @@ final class SegmentWriter {
   private @Nullable Held current;
   private CompletableFuture<Done> taking = completedFuture(Done.DONE);
   private long failedSegment;
+  private long avoided;
 
   SegmentWriter(Surroundings around, Gateway gateway, Redundancy redundancy) {
     this.around = around;
@@ -87,6 +88,14 @@ final class SegmentWriter {
       retire(current);
     }
     return Surroundings.all(List.copyOf(attached.values()));
+  }
+
+  /// Puts the next spans into another segment than this one.
+  void avoid(long segment) {
+    avoided = segment;
+    if (current != null && current.id == segment) {
+      retire(current);
+    }
   }
 
   /// One span on its way.
@@ -174,6 +183,7 @@ final class SegmentWriter {
   private CompletableFuture<Done> take() {
     var avoid = new ArrayList<>(attached.keySet());
     avoid.add(failedSegment);
+    avoid.add(avoided);
     return around
         .ask(new FileRequest.TakeSegment(redundancy, avoid))
         .thenCompose(taken ->

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.master;
 
+import java.time.Duration;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.StripeQueries.Unfinished;
@@ -31,6 +32,11 @@ final class Coder {
 
   private static final int SEGMENTS_PER_STEP = 4096;
 
+  /// A segment that fails so often has replicas that differ, and is left for a [#REST].
+  private static final int MAX_REJECTIONS = 2;
+
+  private static final Duration REST = Duration.ofDays(1);
+
   private final Term term;
   private final ClusterState state;
 
@@ -38,6 +44,9 @@ final class Coder {
   private final Set<String> busy = new HashSet<>();
 
   private final Map<String, String> failures = new TreeMap<>();
+
+  /// How often the fragments of a segment have not given it back, by its volume.
+  private final Map<String, Integer> rejections = new TreeMap<>();
 
   /// Why segments that are due cannot be begun: in the last whole pass over all, and in this one.
   private List<String> refusals = List.of();
@@ -79,6 +88,11 @@ final class Coder {
     var page = state.stripes().due(cursor, SEGMENTS_PER_STEP, term.loop().now());
     var begun = new ArrayList<CompletableFuture<Done>>();
     for (var due : page.commands().entrySet()) {
+      if (rejections.getOrDefault(due.getValue().volume(), 0) >= MAX_REJECTIONS) {
+        refusalsSoFar.add(
+            "replicas differ although their checksums are good; mend them with 'lumeo client verify' of their files");
+        continue;
+      }
       try {
         state.stripes().requirePossible(due.getValue());
         begun.add(term.commit(due.getValue()));
@@ -142,6 +156,9 @@ final class Coder {
   }
 
   private CompletableFuture<Done> reject(Unfinished it) {
+    if (rejections.merge(it.volume(), 1, Integer::sum) == 1) {
+      term.after(REST, () -> rejections.remove(it.volume()));
+    }
     var nodes = it.stripe().fragments().stream().flatMap(fragment -> fragment.current().stream());
     LOG.log(
         Level.ERROR,

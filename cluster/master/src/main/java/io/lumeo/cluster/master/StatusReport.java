@@ -1,5 +1,6 @@
 package io.lumeo.cluster.master;
 
+import io.lumeo.cluster.protocol.Machines;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Extent;
@@ -78,9 +79,7 @@ final class StatusReport {
     datanodes.forEach(this::datanode);
     for (var datanode : datanodes) {
       if (leader.detector().isSuspected(datanode.status().node())) {
-        attention.add(
-            "the heartbeats of datanode %s do not reach master %s; check the node and the network between them"
-                .formatted(datanode.status().node(), masters.self()));
+        attention.add(ClusterStatus.unheard(datanode.status().node(), masters.self()));
       }
     }
     for (var wait : tally(leader.coder().waits())) {
@@ -88,6 +87,7 @@ final class StatusReport {
           "%s of files cannot be erasure-coded now: %s"
               .formatted(extents(wait.extents()), wait.reason()));
     }
+    zones();
     overdue = leader.maintenance().overdue();
     overdue.forEach(node ->
         attention.add(
@@ -136,6 +136,15 @@ final class StatusReport {
           "%s left open by a gateway cannot be recovered, so no gateway can serve %s; start a datanode with a replica, or see: lumeo cluster salvage --help"
               .formatted(extents(stuck.size()), String.join(", ", names(volumes))));
     }
+  }
+
+  private void zones() {
+    var machines = Machines.of(datanodes);
+    state.files().rules().stream()
+        .flatMap(rule -> Stream.ofNullable(rule.redundancy().coding()))
+        .flatMap(code -> machines.attention(code).stream())
+        .distinct()
+        .forEach(attention::add);
   }
 
   private void crowded(int count) {

@@ -78,12 +78,8 @@ public final class FileState {
     if (row == null) {
       throw FileVersion.notFound(version);
     }
-    long start = 0;
-    int first = 0;
-    while (first < row.spans.size() && start + row.spans.get(first).lengthBytes <= position) {
-      start += row.spans.get(first++).lengthBytes;
-    }
-    return located(start, row.spans, first);
+    var first = row.locate(position);
+    return located(first.position(), row.spans, first.number());
   }
 
   /// A page of the versions and delete markers, ascending by id.

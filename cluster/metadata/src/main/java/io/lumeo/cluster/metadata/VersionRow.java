@@ -1,5 +1,6 @@
 package io.lumeo.cluster.metadata;
 
+import java.util.Arrays;
 import io.lumeo.cluster.protocol.FileVersion;
 import java.time.Instant;
 import java.util.List;
@@ -10,6 +11,11 @@ import java.util.TreeMap;
 final class VersionRow {
   private static final byte[] OF_A_MARKER = pack("", Map.of());
 
+  /// Of so many spans, the position of one is kept.
+  private static final int STRIDE = 128;
+
+  private static final long[] ONLY_THE_FIRST = {0};
+
   final long id;
   final String path;
   final long modifiedMillis;
@@ -17,6 +23,8 @@ final class VersionRow {
   final List<SpanRow> spans;
   final long sizeBytes;
   final boolean marker;
+
+  private final long[] positions;
 
   /// When it ceased to be the latest.
   long replacedMillis;
@@ -38,6 +46,7 @@ final class VersionRow {
     this.spans = List.copyOf(spans);
     this.sizeBytes = SpanRow.bytesOf(spans);
     this.marker = marker;
+    this.positions = spans.size() <= STRIDE ? ONLY_THE_FIRST : positions(this.spans);
   }
 
   static VersionRow marker(long id, String path, long atMillis) {
@@ -48,6 +57,21 @@ final class VersionRow {
     var out = new Encoder().text(etag);
     return out.list(metadata.entrySet(), each -> out.text(each.getKey()).text(each.getValue()))
         .take();
+  }
+
+  /// A span by its number, with the position of its first byte.
+  record Located(int number, long position) {}
+
+  /// The span that holds a byte, or the end. A file of terabytes has too many to walk for each read.
+  Located locate(long position) {
+    int found = Arrays.binarySearch(positions, position);
+    int stride = found >= 0 ? found : Math.max(0, -found - 2);
+    int number = stride * STRIDE;
+    long start = positions[stride];
+    while (number < spans.size() && start + spans.get(number).lengthBytes <= position) {
+      start += spans.get(number++).lengthBytes;
+    }
+    return new Located(number, start);
   }
 
   String etag() {
@@ -67,5 +91,14 @@ final class VersionRow {
     }
     var modifiedAt = Instant.ofEpochMilli(modifiedMillis);
     return new FileVersion(id, path, sizeBytes, modifiedAt, etag, metadata, marker, latest);
+  }
+
+  private static long[] positions(List<SpanRow> spans) {
+    var positions = new long[Math.ceilDiv(spans.size(), STRIDE)];
+    for (int at = 1; at < positions.length; at++) {
+      positions[at] =
+          positions[at - 1] + SpanRow.bytesOf(spans.subList((at - 1) * STRIDE, at * STRIDE));
+    }
+    return positions;
   }
 }

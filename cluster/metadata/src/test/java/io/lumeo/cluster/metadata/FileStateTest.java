@@ -1,5 +1,8 @@
 package io.lumeo.cluster.metadata;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import java.util.stream.IntStream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -286,6 +289,66 @@ class FileStateTest {
       }
     });
     return rows;
+  }
+
+  @Test
+  void everyByteOfALargeFileIsLocated() {
+    requireLocated(largeFile(300), 300);
+  }
+
+  @Test
+  @Nightly
+  void aFileOfTwoTerabytesIsMadeLoadedLocatedAndDropped() {
+    int spans = 2 << 17;
+    long id = largeFile(spans);
+
+    requireLocated(id, spans);
+    assertEquals(2L << 40, files().version(id).orElseThrow().sizeBytes());
+    assertEquals(List.of(), cluster.state.violations());
+
+    decide(command(new FileChange.Purge(id)));
+    for (var each : files().unsealed()) {
+      decide(command(new FileChange.DropSegment(each.segment().id())));
+    }
+    assertTrue(files().isEmpty());
+  }
+
+  @Test
+  void theLastCommandOfAnUploadWithAllItsPartsFitsTheLog() {
+    var numbers = IntStream.rangeClosed(1, Upload.MAX_PARTS).boxed().toList();
+    var metadata = new TreeMap<>(Map.of("k", "v".repeat(FileVersion.MAX_METADATA_BYTES - 1)));
+    var complete = new FileChange.CompleteUpload(1, numbers, 1, "", metadata, Precondition.NONE);
+
+    assertTrue(CommandCodec.encode(command(complete)).length < ReplicatedLog.MAX_COMMAND_BYTES - 2048);
+  }
+
+  /// Of whole spans, in segments without a lease.
+  private long largeFile(int spans) {
+    int spanBytes = Span.maxBytes(Geometry.STANDARD);
+    for (int index = 0; index < spans; index++) {
+      if (end == Geometry.STANDARD.extentBytes()) {
+        endLease();
+        newSegment();
+      }
+      var span = new Span(segment, end, spanBytes, Collections.nCopies(8, index));
+      end += spanBytes;
+      decide(command(new FileChange.Append(1, index, new FileChange.Written(span, epoch))));
+    }
+    endLease();
+    var content = new FileChange.Content(1, spans, null, "");
+    return decide(command(new FileChange.Put("large", content, NO_METADATA, Precondition.NONE)));
+  }
+
+  private void requireLocated(long id, int spans) {
+    long spanBytes = Span.maxBytes(Geometry.STANDARD);
+    for (int index : List.of(0, 1, 127, 128, 129, 255, 256, spans - 1)) {
+      for (long position : List.of(index * spanBytes, (index + 1) * spanBytes - 1)) {
+        var page = assertDoesNotThrow(() -> files().locate(id, position));
+        assertEquals(index * spanBytes, page.position());
+        assertEquals(index, page.spans().getFirst().checksums().getFirst());
+      }
+    }
+    assertEquals(List.of(), assertDoesNotThrow(() -> files().locate(id, spans * spanBytes)).spans());
   }
 
   private List<String> list(Scope scope, String prefix, String delimiter, int limit) {

@@ -35,6 +35,21 @@ public record ClusterStatus(
         .toList();
   }
 
+  /// The line of [#attention] about a datanode that is silent, and not yet declared down.
+  public static String unheard(String datanode, String leader) {
+    return "the heartbeats of datanode %s do not reach master %s; check the node and the network between them"
+        .formatted(datanode, leader);
+  }
+
+  /// The names of the datanodes that are [#unheard]. Having no [#vitals] does not tell: an older
+  /// datanode sends none, and a new leader has none yet.
+  public List<String> unheardDatanodes() {
+    return datanodes.stream()
+        .map(datanode -> datanode.status().node())
+        .filter(node -> attention.contains(unheard(node, masters.self())))
+        .toList();
+  }
+
   /// Those of one datanode.
   public Optional<Vitals> vitals(String node) {
     return vitals.stream().filter(each -> each.node().equals(node)).findFirst();

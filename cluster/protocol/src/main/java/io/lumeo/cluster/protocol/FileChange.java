@@ -102,7 +102,7 @@ public sealed interface FileChange {
   /// Makes its volume a snapshot. `BUSY` while it has a lease or is being recovered.
   record SealSegment(long segment) implements FileChange {}
 
-  /// Gives a span of a sealed segment another place, for all that refer to it.
+  /// Gives a span another place, for all that refer to it.
   record MoveSpan(long segment, int offset, Written written) implements FileChange {}
 
   /// Deletes a segment. `BUSY` while it has a span or a lease.

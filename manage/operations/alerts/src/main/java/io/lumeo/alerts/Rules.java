@@ -401,6 +401,10 @@ public final class Rules {
           warningCheck(
               "A replica fails its checksums and is not mended yet: {object} on {host}",
               "Damaged blocks are never returned, and are lost if no other replica has them.");
+      case ZONES_TOO_FEW ->
+          warningCheck(
+              "A cluster has too few zones for a rule of erasure coding: {object} on {host}",
+              "If one zone fails, coded files cannot be read until it is back.");
       case WAL_ASYNC ->
           noteCheck(
               "Flushes do not wait for the disks of a datanode: {object} on {host}",

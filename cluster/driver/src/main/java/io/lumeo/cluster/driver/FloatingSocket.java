@@ -1,0 +1,45 @@
+package io.lumeo.cluster.driver;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.cluster.protocol.ClusterStatus;
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/// The link `nbd.sock` beside the credentials of a cluster on one machine. `lumeo cluster up` keeps
+/// it leading to a gateway that runs, so a client that connects again fails over.
+///
+/// @param gateway where it leads now
+/// @param uri as that of a gateway
+record FloatingSocket(String gateway, String uri) {
+  private static final String SOCKET = "?socket=";
+
+  /// Empty unless there is such a link to one of these gateways.
+  static Optional<FloatingSocket> find(Path credentials, List<ClusterStatus.Gateway> gateways) {
+    var link = credentials.resolveSibling("nbd.sock");
+    if (!Files.isSymbolicLink(link)) {
+      return Optional.empty();
+    }
+    var path = URLEncoder.encode(link.toString(), UTF_8).replace("+", "%20").replace("%2F", "/");
+    return gateways.stream()
+        .filter(gateway -> leadsTo(link, gateway.uri()))
+        .findFirst()
+        .map(gateway -> new FloatingSocket(gateway.node(), "nbd+unix:///{name}" + SOCKET + path));
+  }
+
+  private static boolean leadsTo(Path link, String uri) {
+    int at = uri.indexOf(SOCKET);
+    try {
+      return at >= 0
+          && Files.isSameFile(
+              link, Path.of(URLDecoder.decode(uri.substring(at + SOCKET.length()), UTF_8)));
+    } catch (IOException | IllegalArgumentException _) {
+      return false; // that gateway's socket is not on this machine
+    }
+  }
+}

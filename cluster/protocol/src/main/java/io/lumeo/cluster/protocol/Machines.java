@@ -1,0 +1,67 @@
+package io.lumeo.cluster.protocol;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toSet;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/// The machines that fragments can be spread over, and whether they are enough for a code. One that
+/// is down or in maintenance counts: it is expected back.
+///
+/// @param byZone the hosts of each zone
+public record Machines(Map<String, Set<String>> byZone) {
+  private static final String ZONE_SHORTAGE = "files that are coded ";
+
+  public static Machines of(List<ClusterStatus.Datanode> datanodes) {
+    return new Machines(
+        datanodes.stream()
+            .filter(datanode -> datanode.mode() != NodeMode.DECOMMISSIONING)
+            .map(ClusterStatus.Datanode::status)
+            .collect(groupingBy(DatanodeStatus::zone, mapping(DatanodeStatus::host, toSet()))));
+  }
+
+  /// What an operator must know who chooses this code; empty if all is well.
+  public Optional<String> shortage(Redundancy.Coding code) {
+    if (count() < fragments(code)) {
+      return Optional.of(
+          "%d+%d needs %d machines, and the cluster has %d; until then the files stay replicated"
+              .formatted(code.data(), code.parity(), fragments(code), count()));
+    }
+    return zoneShortage(code);
+  }
+
+  /// The same as a line for [ClusterStatus#attention], if it is about zones. Who has only one does
+  /// not expect to outlive it, and is not told for ever.
+  public Optional<String> attention(Redundancy.Coding code) {
+    return byZone.size() < 2 || count() < fragments(code) ? Optional.empty() : zoneShortage(code);
+  }
+
+  /// Whether a line is one of [#attention].
+  public static boolean isZoneShortage(String line) {
+    return line.startsWith(ZONE_SHORTAGE);
+  }
+
+  /// A zone may be lost if it has no more fragments than there is parity.
+  private Optional<String> zoneShortage(Redundancy.Coding code) {
+    int safe = byZone.values().stream().mapToInt(it -> Math.min(it.size(), code.parity())).sum();
+    if (safe >= fragments(code)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "files that are coded %d+%d do not outlive the loss of a zone: each may hold %d of the %d fragments, which leaves %d without a place; add machines in other zones, or choose a rule with more parity"
+            .formatted(
+                code.data(), code.parity(), code.parity(), fragments(code), fragments(code) - safe));
+  }
+
+  private long count() {
+    return byZone.values().stream().flatMap(Set::stream).distinct().count();
+  }
+
+  private static int fragments(Redundancy.Coding code) {
+    return code.data() + code.parity();
+  }
+}

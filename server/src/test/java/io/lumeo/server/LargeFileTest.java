@@ -1,0 +1,196 @@
+package io.lumeo.server;
+
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.AdminRequest;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.FileHealth;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Segment;
+import io.lumeo.cluster.store.LoggedStore;
+import io.lumeo.testing.Nightly;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
+
+/// A file of two full segments and a bit, on nine real datanodes, by the commands of an operator.
+@Nightly
+class LargeFileTest {
+  private static final int PART_BYTES = 16 << 20;
+  private static final int SEGMENTS = 3;
+  private static final long SIZE_BYTES = 2 * ClusterFixture.EXTENT + (9 << 20) + 5;
+  private static final Duration PATIENCE = Duration.ofMinutes(20);
+
+  @TempDir(factory = TempDirFactory.Standard.class)
+  Path folder;
+
+  private ClusterFixture cluster;
+  private AdminClient admin;
+
+  @BeforeEach
+  void start() throws Exception {
+    cluster = ClusterFixture.start(folder, 1, 9);
+    admin = AdminClient.open(cluster.nodes().credentials());
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    admin.close();
+    cluster.close();
+  }
+
+  @Test
+  @Timeout(value = 1, unit = TimeUnit.HOURS)
+  void itIsResumedCodedMendedAndOutlivesThreeOfItsDatanodes() throws Exception {
+    assertThat(cluster.lumeo("client rule archive/ --coding 6+3"))
+        .doesNotContain("zone");
+    var file = uploadWithABreak();
+    requireSame();
+
+    awaitCoded(file);
+    assertThat(Objects.requireNonNull(segmentAt(file, 0).stripe()).blocks()).isEqualTo(1024);
+
+    spoilAFragment(segmentAt(file, SIZE_BYTES - 1));
+    var mending = cluster.run("client verify archive/large");
+    assertThat(mending.output()).contains("do not fit", "are mended from the right ones");
+    assertThat(mending.exitCode()).isEqualTo(ExitCode.DAMAGED.code());
+    awaitCoded(file);
+
+    var lost = List.of("datanode-1", "datanode-4", "datanode-7");
+    for (var node : lost) {
+      cluster.nodes().stop(node);
+      empty(disk(node));
+    }
+    requireSame();
+    until(() -> health(file).missingFragments().size() == SEGMENTS * lost.size());
+    var incomplete = cluster.run("client verify archive/large");
+    assertThat(incomplete.exitCode()).isEqualTo(ExitCode.UNREACHABLE.code());
+    assertThat(incomplete.output().lines()).as("a line for each range").hasSizeLessThan(40);
+
+    for (var node : lost) {
+      cluster.nodes().start(node);
+    }
+    // Until the masters have asked them, they believe that those datanodes still have their fragments.
+    until(() -> health(file).state() == FileHealth.State.HEALTHY && isRefilled(lost));
+    assertThat(cluster.lumeo("client verify archive/large")).contains("sound everywhere");
+  }
+
+  /// Twenty parts had arrived, and one that is not the file's.
+  private FileVersion uploadWithABreak() throws IOException {
+    var random = new SplittableRandom(1);
+    var part = new byte[PART_BYTES];
+    try (var files = ClusterFiles.open(admin);
+        var out = Files.newOutputStream(folder.resolve("large"))) {
+      long upload = files.beginUpload("archive/large", Map.of()).id();
+      for (int number = 1; (number - 1L) * PART_BYTES < SIZE_BYTES; number++) {
+        random.nextBytes(part);
+        out.write(part, 0, (int) Math.min(PART_BYTES, SIZE_BYTES - (number - 1L) * PART_BYTES));
+        if (number <= 21) {
+          var body = new ByteArrayInputStream(part, 0, number <= 20 ? PART_BYTES : 100);
+          files.putPart(upload, number, body, () -> "");
+        }
+      }
+    }
+    cluster.lumeo("client upload DIR/large archive/ --resumable");
+    try (var files = ClusterFiles.open(admin)) {
+      assertThat(files.totals().liveBytes()).isEqualTo(SIZE_BYTES);
+      assertThat(files.totals().garbageBytes()).as("sent twice").isLessThan(PART_BYTES);
+      return files.head("archive/large").orElseThrow();
+    }
+  }
+
+  private void requireSame() throws IOException {
+    cluster.lumeo("client download archive/large DIR/copy --yes");
+    assertThat(Files.mismatch(folder.resolve("large"), folder.resolve("copy"))).isEqualTo(-1);
+  }
+
+  private void awaitCoded(FileVersion file) {
+    until(
+        () -> {
+          ask(new FileRequest.SealForCoding());
+          return health(file).codedBytes() == SIZE_BYTES
+              && ask(new AdminRequest.Status(false)).space().usedBytes() < SIZE_BYTES * 1.6;
+        });
+  }
+
+  /// Through its store, so that the checksum there is good.
+  private void spoilAFragment(Segment segment) throws IOException {
+    var fragment = Objects.requireNonNull(segment.stripe()).fragments().get(1);
+    var node = fragment.current().getFirst().node();
+    ask(new AdminRequest.SetMode(node, NodeMode.MAINTENANCE));
+    cluster.nodes().stop(node);
+    try (var store = LoggedStore.open(disk(node), 32L << 30, Geometry.STANDARD)) {
+      store.write(fragment.pid(), 0, MemorySegment.ofArray(new byte[4096]));
+      store.flush();
+    }
+    cluster.nodes().start(node);
+    cluster.nodes().awaitReady();
+    ask(new AdminRequest.SetMode(node, NodeMode.IN_SERVICE));
+  }
+
+  private boolean isRefilled(List<String> nodes) throws Exception {
+    for (var node : nodes) {
+      var address = cluster.nodes().layout().node(node).endpoint();
+      var status = admin.call(address, new DatanodeRequest.Inspect(List.of()), PATIENCE).status();
+      var all = new DatanodeRequest.ListReplicas(status.incarnation(), 0, 0, 100);
+      var replicas = admin.call(address, all, PATIENCE).replicas();
+      if (replicas.stream().filter(it -> it.state() == ReplicaState.COMPLETE).count() < SEGMENTS) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private Segment segmentAt(FileVersion file, long position) throws IOException {
+    return ask(new FileRequest.Locate(file.id(), position)).segments().getFirst();
+  }
+
+  private FileHealth health(FileVersion file) throws IOException {
+    return ask(new FileRequest.GetHealth(file.id()));
+  }
+
+  private <R extends Record> R ask(Request<R> request) throws IOException {
+    return admin.call(request, Duration.ofMinutes(1), PATIENCE);
+  }
+
+  private Path disk(String node) {
+    return cluster.nodes().layout().node(node).dataFolder().resolve("disk-1");
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    await().atMost(PATIENCE).pollInterval(Duration.ofSeconds(1)).until(condition);
+  }
+
+  private static void empty(Path disk) throws IOException {
+    try (var paths = Files.walk(disk)) {
+      for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(path);
+      }
+    }
+  }
+}
