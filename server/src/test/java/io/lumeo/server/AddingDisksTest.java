@@ -82,15 +82,24 @@ class AddingDisksTest {
     Files.createFile(foreign.resolve("store.data"));
     var wrong =
         Map.of(
-            folder.resolve("missing"), "no such folder",
-            used.resolve("inner"), "overlaps the folder of disk disk-1",
-            datanode.dataFolder(), "overlaps the folder of disk disk-1",
-            Files.createSymbolicLink(folder.resolve("link"), used), "overlaps",
-            empty.resolve("lost+found"), "overlaps the folder of disk good",
-            used, "is that of another disk",
-            foreign, "holds the replicas",
-            datanode.certificates(), "holds other files",
-            datanode.file(), "no folder");
+            folder.resolve("missing"),
+            "no such folder",
+            used.resolve("inner"),
+            "overlaps the folder of disk disk-1",
+            datanode.dataFolder(),
+            "overlaps the folder of disk disk-1",
+            Files.createSymbolicLink(folder.resolve("link"), used),
+            "overlaps",
+            empty.resolve("lost+found"),
+            "overlaps the folder of disk good",
+            used,
+            "is that of another disk",
+            foreign,
+            "holds the replicas",
+            datanode.certificates(),
+            "holds other files",
+            datanode.file(),
+            "no folder");
     for (var each : wrong.entrySet()) {
       configure(List.of(FIRST, disk("good", empty), disk("bad", each.getKey())));
       assertThat(cluster.refused(ExitCode.USAGE, ADD)).contains(each.getValue());

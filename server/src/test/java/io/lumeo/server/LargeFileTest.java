@@ -1,20 +1,20 @@
 package io.lumeo.server;
 
-import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.ReplicaState;
-import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.AdminRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileHealth;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.store.LoggedStore;
 import io.lumeo.testing.Nightly;
@@ -67,8 +67,7 @@ class LargeFileTest {
   @Test
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void itIsResumedCodedMendedAndOutlivesThreeOfItsDatanodes() throws Exception {
-    assertThat(cluster.lumeo("client rule archive/ --coding 6+3"))
-        .doesNotContain("zone");
+    assertThat(cluster.lumeo("client rule archive/ --coding 6+3")).doesNotContain("zone");
     var file = uploadWithABreak();
     requireSame();
 
@@ -95,7 +94,8 @@ class LargeFileTest {
     for (var node : lost) {
       cluster.nodes().start(node);
     }
-    // Until the masters have asked them, they believe that those datanodes still have their fragments.
+    // Until the masters have asked them, they believe that those datanodes still have their
+    // fragments.
     until(() -> health(file).state() == FileHealth.State.HEALTHY && isRefilled(lost));
     assertThat(cluster.lumeo("client verify archive/large")).contains("sound everywhere");
   }
@@ -130,12 +130,11 @@ class LargeFileTest {
   }
 
   private void awaitCoded(FileVersion file) {
-    until(
-        () -> {
-          ask(new FileRequest.SealForCoding());
-          return health(file).codedBytes() == SIZE_BYTES
-              && ask(new AdminRequest.Status(false)).space().usedBytes() < SIZE_BYTES * 1.6;
-        });
+    until(() -> {
+      ask(new FileRequest.SealForCoding());
+      return health(file).codedBytes() == SIZE_BYTES
+          && ask(new AdminRequest.Status(false)).space().usedBytes() < SIZE_BYTES * 1.6;
+    });
   }
 
   /// Through its store, so that the checksum there is good.

@@ -54,7 +54,9 @@ final class CodedFiles {
   CodedFiles(Random random, int datanodes, int zones, Redundancy.Coding coding) {
     this.random = random;
     this.coding = coding;
-    cluster = new SimulatedCluster(random, new Shape(GEOMETRY, 3, datanodes, 0, 1, 16 * 512).withZones(zones));
+    cluster =
+        new SimulatedCluster(
+            random, new Shape(GEOMETRY, 3, datanodes, 0, 1, 16 * 512).withZones(zones));
     loop = new SimulatedLoop(cluster.clock, random);
     var network = cluster.network.from("client", new Peer(Peer.Role.ADMIN, "client"), loop);
     var masters = cluster.names(Peer.Role.MASTER);
@@ -132,7 +134,8 @@ final class CodedFiles {
 
   /// Writes the segments anew that have silent flaws, as `client verify` does.
   void mend(List<Flaw> flaws) throws ClusterException {
-    for (long segment : flaws.stream().filter(Flaw::silent).map(Flaw::segment).distinct().toList()) {
+    for (long segment :
+        flaws.stream().filter(Flaw::silent).map(Flaw::segment).distinct().toList()) {
       cluster.await(onLoop(() -> client.rewrite(segment)));
     }
   }

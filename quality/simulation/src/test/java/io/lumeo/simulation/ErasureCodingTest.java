@@ -1,8 +1,5 @@
 package io.lumeo.simulation;
 
-import io.lumeo.cluster.protocol.FolderRule;
-import io.lumeo.cluster.protocol.Machines;
-import java.time.Duration;
 import static io.lumeo.simulation.Scenario.assertRefused;
 import static io.lumeo.simulation.Scenario.seconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -19,11 +16,14 @@ import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileHealth;
 import io.lumeo.cluster.protocol.FileHealth.State;
 import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Machines;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
@@ -11,6 +10,7 @@ import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.fuse.FolderMount;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -216,7 +216,9 @@ public final class ClientCommands {
               try (var bar = bar(options)) {
                 var flaws = files.verify(file, done -> bar.report(name, done, file.sizeBytes()));
                 return new FileText.Verified(
-                    file, flaws, files.mend(file, flaws, (done, all) -> bar.report("mending", done, all)));
+                    file,
+                    flaws,
+                    files.mend(file, flaws, (done, all) -> bar.report("mending", done, all)));
               }
             });
     var printer = options.output().to(console);
@@ -287,7 +289,10 @@ public final class ClientCommands {
       throws StorageFailure, IOException {
     var made = change(options, "file.rule", options.what(), yes, changes -> changes.rule(options));
     if (made instanceof FolderRule rule && rule.redundancy().coding() != null) {
-      cluster(options).administration().shortage(rule.redundancy().coding()).ifPresent(console::warn);
+      cluster(options)
+          .administration()
+          .shortage(rule.redundancy().coding())
+          .ifPresent(console::warn);
     }
   }
 

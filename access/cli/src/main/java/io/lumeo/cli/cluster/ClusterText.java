@@ -1,6 +1,5 @@
 package io.lumeo.cli.cluster;
 
-import java.util.Objects;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cluster.driver.ClusterView;
@@ -13,6 +12,7 @@ import io.lumeo.storage.Records;
 import io.lumeo.storage.Words;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;

@@ -1,6 +1,5 @@
 package io.lumeo.cli.storage;
 
-import java.util.Optional;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.storage.SpaceExplanation;
@@ -9,6 +8,7 @@ import io.lumeo.storage.SpaceExplanation.Effect;
 import io.lumeo.storage.SpaceExplanation.Part;
 import io.lumeo.storage.Words;
 import java.util.List;
+import java.util.Optional;
 
 /// Prints a [SpaceExplanation] for people.
 record ExplanationText(SpaceExplanation volume, Printer printer) {

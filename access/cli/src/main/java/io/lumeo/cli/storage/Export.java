@@ -30,7 +30,11 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
     }
     boolean failsOver =
         address.startsWith("nbd")
-            && names.inventory().pool(volume.pool()).filter(pool -> pool.capabilities().contains(Capability.NODES)).isPresent();
+            && names
+                .inventory()
+                .pool(volume.pool())
+                .filter(pool -> pool.capabilities().contains(Capability.NODES))
+                .isPresent();
     var drive =
         "file=%s,%sformat=raw,if=virtio,"
             .formatted(
@@ -72,7 +76,9 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
     """
         .formatted(
             isDevice ? "block" : "network",
-            (isDevice ? "<source dev='%s'/>".formatted(xml(address)) : source(URI.create(address), failsOver))
+            (isDevice
+                    ? "<source dev='%s'/>".formatted(xml(address))
+                    : source(URI.create(address), failsOver))
                 .indent(2),
             readOnly ? "  <readonly/>\n" : "");
   }

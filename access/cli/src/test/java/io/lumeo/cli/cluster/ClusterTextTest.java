@@ -20,7 +20,26 @@ class ClusterTextTest {
   private static List<String> cells(NodeView.State state, int extents) {
     var space = new ClusterStatus.Space(1 << 30, 0, 2 << 20, 0, 0, 0, 0);
     var node =
-        new NodeView("d", Peer.Role.DATANODE, state, false, "", "", "", NodeMode.IN_SERVICE, space, List.of(), extents, true, 0, null, null, null, false);
-    return ClusterText.NODES.stream().map(column -> String.valueOf(column.value().apply(node))).toList();
+        new NodeView(
+            "d",
+            Peer.Role.DATANODE,
+            state,
+            false,
+            "",
+            "",
+            "",
+            NodeMode.IN_SERVICE,
+            space,
+            List.of(),
+            extents,
+            true,
+            0,
+            null,
+            null,
+            null,
+            false);
+    return ClusterText.NODES.stream()
+        .map(column -> String.valueOf(column.value().apply(node)))
+        .toList();
   }
 }

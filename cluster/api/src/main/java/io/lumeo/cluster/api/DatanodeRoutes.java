@@ -16,7 +16,10 @@ import java.util.function.Supplier;
 ///
 /// @param checkpoint empties the write-ahead logs of its disks; called on the loop
 public record DatanodeRoutes(
-    EventLoop loop, Service datanode, Supplier<CompletableFuture<DatanodeStatus>> checkpoint, DiskSource newDisks) {
+    EventLoop loop,
+    Service datanode,
+    Supplier<CompletableFuture<DatanodeStatus>> checkpoint,
+    DiskSource newDisks) {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   /// The disks of a datanode.

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.driver;
 
-import java.util.Optional;
 import io.lumeo.cluster.protocol.AdminRequest.Volumes;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.VolumeInfo;
@@ -25,6 +24,7 @@ import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -163,8 +163,8 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
     return can;
   }
 
-  /// At the gateway that has its lease, else at any that is up; by the floating socket if that leads
-  /// there.
+  /// At the gateway that has its lease, else at any that is up; by the floating socket if that
+  /// leads there.
   private @Nullable String address(VolumeInfo volume) {
     if (volume.trashed()) {
       return null;

@@ -115,7 +115,10 @@ final class ClusterSystem implements StorageSystem {
       volumes.volumes().forEach(volume -> byUuid.put(volume.uuid(), volume));
       var floating = FloatingSocket.find(credentials, status.gateways()).orElse(null);
       var look =
-          new Look(status, new ClusterInventory(status, floating).of(name, volumes, clock.instant()), byUuid);
+          new Look(
+              status,
+              new ClusterInventory(status, floating).of(name, volumes, clock.instant()),
+              byUuid);
       lastLook = look;
       isQuick = !status.stale() && byUuid.size() < CHEAP_VOLUMES;
       return look;

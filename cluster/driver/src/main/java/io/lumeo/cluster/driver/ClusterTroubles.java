@@ -1,7 +1,7 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.Machines;
 import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.Machines;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Health;

@@ -73,8 +73,7 @@ public record ClusterView(
     var unheard = status.unheardDatanodes();
     return health.isOk() && !unheard.isEmpty()
         ? new Health(
-            Health.State.DEGRADED,
-            "%s is silent, and may be down".formatted(unheard.getFirst()))
+            Health.State.DEGRADED, "%s is silent, and may be down".formatted(unheard.getFirst()))
         : health;
   }
 

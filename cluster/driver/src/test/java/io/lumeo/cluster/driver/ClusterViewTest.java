@@ -48,7 +48,8 @@ class ClusterViewTest {
 
   private static List<ClusterStatus.Datanode> datanodes(int zones) {
     return IntStream.range(0, 9)
-        .mapToObj(n -> new DatanodeStatus("d" + n, "", "h" + n, "z" + n % zones, 1, 1, 0, List.of(), null))
+        .mapToObj(n ->
+            new DatanodeStatus("d" + n, "", "h" + n, "z" + n % zones, 1, 1, 0, List.of(), null))
         .map(told -> new ClusterStatus.Datanode(told, true, NodeMode.IN_SERVICE, SPACE, 0, true, 0))
         .toList();
   }
@@ -63,7 +64,8 @@ class ClusterViewTest {
         datanodes(2),
         List.of(),
         SPACE,
-        new ClusterStatus.Healing(0, 0, 0, 0, 0, false, 0, List.of(), List.of(), List.of(), List.of()),
+        new ClusterStatus.Healing(
+            0, 0, 0, 0, 0, false, 0, List.of(), List.of(), List.of(), List.of()),
         attention,
         List.of(),
         List.of());

@@ -76,7 +76,8 @@ public final class StripeReader {
     if (fragment < stripe.data()) {
       return originalBlock(stripe, original, row * stripe.data() + fragment, 0);
     }
-    return originalRow(stripe, original, row, 0).thenCompose(data -> derive(stripe, data, fragment));
+    return originalRow(stripe, original, row, 0)
+        .thenCompose(data -> derive(stripe, data, fragment));
   }
 
   /// Reads a row of every replica of every fragment, and proves that they fit one another and, if
@@ -155,7 +156,8 @@ public final class StripeReader {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
   }
 
-  private CompletableFuture<MemorySegment> originalBlock(Stripe stripe, Slot original, int block, int turn) {
+  private CompletableFuture<MemorySegment> originalBlock(
+      Stripe stripe, Slot original, int block, int turn) {
     if (block >= stripe.blocks()) {
       return completedFuture(MemorySegment.ofArray(new byte[blockBytes]));
     }

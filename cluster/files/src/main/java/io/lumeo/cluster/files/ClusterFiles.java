@@ -161,7 +161,8 @@ public final class ClusterFiles implements FileStore, Closeable {
     }
     var gone = new ArrayList<Flaw>();
     for (var flaw : silent) {
-      var left = verify(reader(file), flaw.position(), flaw.position() + flaw.lengthBytes(), _ -> {});
+      var left =
+          verify(reader(file), flaw.position(), flaw.position() + flaw.lengthBytes(), _ -> {});
       if (left.stream().noneMatch(Flaw::damaged)) {
         gone.add(flaw);
       }

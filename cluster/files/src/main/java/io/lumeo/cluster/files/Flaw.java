@@ -9,7 +9,13 @@ import java.util.List;
 /// @param damaged whether it has wrong bytes; otherwise it could not be read
 /// @param silent whether the datanodes' own checksums are good, so that only a client can tell
 public record Flaw(
-    long position, long lengthBytes, long segment, String node, boolean damaged, boolean silent, String problem) {
+    long position,
+    long lengthBytes,
+    long segment,
+    String node,
+    boolean damaged,
+    boolean silent,
+    String problem) {
   static Flaw of(Chunk chunk, String node, boolean damaged, String problem) {
     return new Flaw(
         chunk.position(), chunk.lengthBytes(), chunk.segment().id(), node, damaged, false, problem);
@@ -29,7 +35,8 @@ public record Flaw(
           break;
         }
         long both = other.lengthBytes + lengthBytes;
-        flaws.set(index, new Flaw(other.position, both, segment, node, damaged, silent, other.problem));
+        flaws.set(
+            index, new Flaw(other.position, both, segment, node, damaged, silent, other.problem));
         return;
       }
     }

@@ -141,5 +141,4 @@ final class SegmentReader {
         failure.code() == Code.DAMAGED,
         failure.code() == Code.UNREACHABLE ? "no answer" : String.valueOf(failure.getMessage()));
   }
-
 }

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master;
 
-import java.time.Duration;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.StripeQueries.Unfinished;
@@ -13,6 +12,7 @@ import io.lumeo.cluster.protocol.Replica;
 import io.lumeo.cluster.protocol.Slot;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.master;
 
-import io.lumeo.cluster.protocol.Machines;
-import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Volume;
 import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.Machines;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Segment;

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.metadata;
 
-import java.util.Arrays;
 import io.lumeo.cluster.protocol.FileVersion;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -62,7 +62,8 @@ final class VersionRow {
   /// A span by its number, with the position of its first byte.
   record Located(int number, long position) {}
 
-  /// The span that holds a byte, or the end. A file of terabytes has too many to walk for each read.
+  /// The span that holds a byte, or the end. A file of terabytes has too many to walk for each
+  /// read.
   Located locate(long position) {
     int found = Arrays.binarySearch(positions, position);
     int stride = found >= 0 ? found : Math.max(0, -found - 2);

@@ -1,10 +1,8 @@
 package io.lumeo.cluster.metadata;
 
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
-import io.lumeo.cluster.protocol.ReplicatedLog;
-import java.util.stream.IntStream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -20,6 +18,7 @@ import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.Span;
 import io.lumeo.cluster.protocol.Upload;
@@ -37,6 +36,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -319,7 +319,8 @@ class FileStateTest {
     var metadata = new TreeMap<>(Map.of("k", "v".repeat(FileVersion.MAX_METADATA_BYTES - 1)));
     var complete = new FileChange.CompleteUpload(1, numbers, 1, "", metadata, Precondition.NONE);
 
-    assertTrue(CommandCodec.encode(command(complete)).length < ReplicatedLog.MAX_COMMAND_BYTES - 2048);
+    assertTrue(
+        CommandCodec.encode(command(complete)).length < ReplicatedLog.MAX_COMMAND_BYTES - 2048);
   }
 
   /// Of whole spans, in segments without a lease.
@@ -348,7 +349,8 @@ class FileStateTest {
         assertEquals(index, page.spans().getFirst().checksums().getFirst());
       }
     }
-    assertEquals(List.of(), assertDoesNotThrow(() -> files().locate(id, spans * spanBytes)).spans());
+    assertEquals(
+        List.of(), assertDoesNotThrow(() -> files().locate(id, spans * spanBytes)).spans());
   }
 
   private List<String> list(Scope scope, String prefix, String delimiter, int limit) {

@@ -1,25 +1,19 @@
 package io.lumeo.cluster.node;
 
-import java.util.function.Consumer;
-import io.lumeo.block.StorageException;
 import io.lumeo.cluster.api.DatanodeRoutes;
 import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.datanode.Datanode.Counters;
 import io.lumeo.cluster.network.CertificateUpkeep;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.TlsNetwork;
-import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.store.CachedStore;
-import io.lumeo.cluster.store.ExtentStore;
-import io.lumeo.cluster.store.LoggedStore;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /// Puts a datanode together, and reports on it.
 final class DatanodeWiring implements NodeReport {
@@ -71,7 +65,8 @@ final class DatanodeWiring implements NodeReport {
     Consumer<Datanode.Disk> watch =
         disk -> vitals.watch(disk.name(), () -> datanode.times(disk.name()));
     Consumer<Datanode.Disk> use =
-        disk -> loop.execute(() -> loop.when(datanode.add(disk), _ -> watch.accept(disk), loop::fatal));
+        disk ->
+            loop.execute(() -> loop.when(datanode.add(disk), _ -> watch.accept(disk), loop::fatal));
     loop.execute(() -> {
       disks.working().forEach(watch);
       datanode.start();
@@ -107,7 +102,9 @@ final class DatanodeWiring implements NodeReport {
     metrics.gauges("disk_usage_percent", "How full a disk is.", "disk", usage);
     metrics.gauges("disk_failed", "1 for a disk that was taken out.", "disk", failed);
     var ticks = new TreeMap<String, Double>();
-    disks.working().forEach(disk -> ticks.put(disk.name(), (double) disk.store().snapshotTicksLeft()));
+    disks
+        .working()
+        .forEach(disk -> ticks.put(disk.name(), (double) disk.store().snapshotTicksLeft()));
     metrics.gauges(
         "disk_snapshot_ticks_left",
         "How many more extents a disk can copy on write.",

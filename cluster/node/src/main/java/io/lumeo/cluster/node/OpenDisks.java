@@ -74,7 +74,8 @@ final class OpenDisks {
   /// @param user is given each disk that is opened
   synchronized DatanodeRoutes.AddedDisks addNew(Consumer<Datanode.Disk> user) throws IOException {
     if (closed) {
-      throw new StorageException.Busy("the datanode is stopping; it opens its disks when it starts");
+      throw new StorageException.Busy(
+          "the datanode is stopping; it opens its disks when it starts");
     }
     var running = node.configuration();
     var wanted = ((DatanodeRole) NodeConfiguration.read(running.file(), Peer.Role.DATANODE).role());
@@ -93,7 +94,9 @@ final class OpenDisks {
     }
     for (var disk : fresh) {
       user.accept(open(disk, 0));
-      role = Records.with(role, "disks", Stream.concat(role.disks().stream(), Stream.of(disk)).toList());
+      role =
+          Records.with(
+              role, "disks", Stream.concat(role.disks().stream(), Stream.of(disk)).toList());
       node.reconfigure(role);
       LOG.log(Level.INFO, "the disk {0} in {1} is added", disk.name(), disk.folder());
     }

@@ -54,7 +54,11 @@ public record Machines(Map<String, Set<String>> byZone) {
     return Optional.of(
         "files that are coded %d+%d do not outlive the loss of a zone: each may hold %d of the %d fragments, which leaves %d without a place; add machines in other zones, or choose a rule with more parity"
             .formatted(
-                code.data(), code.parity(), code.parity(), fragments(code), fragments(code) - safe));
+                code.data(),
+                code.parity(),
+                code.parity(),
+                fragments(code),
+                fragments(code) - safe));
   }
 
   private long count() {
