@@ -3,6 +3,7 @@ package io.lumeo.benchmarks;
 import io.lumeo.benchmarks.Figure.Target;
 import io.lumeo.cluster.erasure.Engine;
 import io.lumeo.cluster.erasure.ReedSolomon;
+import io.lumeo.cluster.protocol.Geometry;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.management.ManagementFactory;
@@ -12,27 +13,27 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/// How many bytes of data one core codes 6+3 in a second of its time, from heap to heap and in
-/// units of the size that gateways use: ISA-L beside our own engine.
+/// How many bytes of data one core codes 6+3 in a second of its time, by ISA-L and by our own engine.
+/// It makes the call that nodes make: blocks of a cluster, from heap to heap.
 final class CodingBenchmark {
   private static final int DATA = 6;
   private static final int PARITY = 3;
-  private static final int UNIT_BYTES = 256 << 10;
+  private static final int UNIT_BYTES = Geometry.STANDARD.blockBytes();
   private static final int CALLS = 200;
-  private static final int WARM_UPS = 5;
-  private static final int ROUNDS = 5;
+  private static final int WARM_UPS = 15;
+  private static final int ROUNDS = 9;
 
   private CodingBenchmark() {}
 
   static List<Figure> run() throws IOException {
     var isaL =
         Engine.isaL().orElseThrow(() -> new IOException("ISA-L is missing; install libisal2"));
-    var figures = new ArrayList<>(both("ISA-L", isaL, 10));
-    figures.addAll(both("Java", Engine.java(), 3));
+    var figures = new ArrayList<>(figures("ISA-L", isaL, 10));
+    figures.addAll(figures("Java", Engine.java(), 3));
     return figures;
   }
 
-  private static List<Figure> both(String name, Engine engine, double aim) {
+  private static List<Figure> figures(String name, Engine engine, double aim) {
     var code = new ReedSolomon(DATA, PARITY, engine);
     var fragments = new TreeMap<Integer, MemorySegment>();
     for (int number = 0; number < DATA + PARITY; number++) {
@@ -48,6 +49,12 @@ final class CodingBenchmark {
             code,
             fragments.tailMap(PARITY),
             fragments.headMap(PARITY),
+            aim),
+        measure(
+            "6+3, one fragment made, as by its datanode, " + name,
+            code,
+            fragments.headMap(DATA),
+            fragments.subMap(DATA, DATA + 1),
             aim));
   }
 

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.erasure;
 
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
@@ -11,20 +12,24 @@ import java.util.List;
 /// coefficient has that bit. Both steps are loops of shifts and XOR, which the JIT compiler turns
 /// into vector instructions as long as they stay this short.
 final class WordEngine {
-  /// The pieces of six sources and their sum fit the processor's first cache.
-  private static final int PIECE_WORDS = 512;
+  /// The pieces of six sources and their sum fit the processor's first cache. With the two words of
+  /// its header an array is a whole number of cache lines, so those that are allocated together are
+  /// aligned alike, and no vector that a loop reads lies across two lines.
+  private static final int PIECE_WORDS = 510;
 
   private static final int PIECE_BYTES = PIECE_WORDS * Long.BYTES;
   private static final long LOW_BITS = 0x0101_0101_0101_0101L;
   private static final long HIGH_BITS = LOW_BITS << 7;
   private static final long REDUCTIONS = LOW_BITS * GaloisField.REDUCTION;
-  private static final long[] ZEROES = new long[PIECE_WORDS];
 
   private WordEngine() {}
 
   static void multiply(byte[] matrix, List<MemorySegment> sources, List<MemorySegment> targets) {
     var pieces = new long[sources.size()][PIECE_WORDS];
+    var zeroes = new long[PIECE_WORDS];
     var sum = new long[PIECE_WORDS];
+    var rows = new long[targets.size()][][][];
+    Arrays.setAll(rows, row -> terms(matrix, row, pieces, zeroes));
     long lengthBytes = targets.getFirst().byteSize();
     for (long at = 0; at < lengthBytes; at += PIECE_BYTES) {
       long bytes = Math.min(PIECE_BYTES, lengthBytes - at);
@@ -33,50 +38,75 @@ final class WordEngine {
             sources.get(column), at, MemorySegment.ofArray(pieces[column]), 0, bytes);
       }
       for (int row = 0; row < targets.size(); row++) {
-        combine(matrix, row * pieces.length, pieces, sum);
+        combine(rows[row], sum);
         MemorySegment.copy(MemorySegment.ofArray(sum), 0, targets.get(row), at, bytes);
       }
     }
   }
 
-  /// Adds the pieces two at a time, which halves the passes over the sum.
-  private static void combine(byte[] matrix, int first, long[][] pieces, long[] sum) {
-    var terms = new long[pieces.length + 2][];
-    for (int bit = Byte.SIZE - 1; bit >= 0; bit--) {
-      Arrays.fill(terms, ZEROES);
-      int count = 0;
+  /// For each bit of a row's coefficients, from the highest, the pieces that have it. Zeroes fill
+  /// them up to what the loops take: an even number, and at first at least four.
+  private static long[][][] terms(byte[] matrix, int row, long[][] pieces, long[] zeroes) {
+    var terms = new long[Byte.SIZE][][];
+    for (int step = 0; step < Byte.SIZE; step++) {
+      var chosen = new ArrayList<long[]>();
       for (int column = 0; column < pieces.length; column++) {
-        if ((matrix[first + column] >> bit & 1) != 0) {
-          terms[count++] = pieces[column];
+        if ((matrix[row * pieces.length + column] & (0x80 >> step)) != 0) {
+          chosen.add(pieces[column]);
         }
       }
-      if (bit == Byte.SIZE - 1) {
-        begin(sum, terms[0], terms[1]);
-      } else {
-        doubleAndAdd(sum, terms[0], terms[1]);
+      while (chosen.size() < (step == 0 ? 4 : 2) || chosen.size() % 2 != 0) {
+        chosen.add(zeroes);
       }
-      for (int next = 2; next < count; next += 2) {
+      terms[step] = chosen.toArray(long[][]::new);
+    }
+    return terms;
+  }
+
+  /// Adds up to four pieces at a time: it is the passes over the sum that cost.
+  private static void combine(long[][][] steps, long[] sum) {
+    for (int step = 0; step < steps.length; step++) {
+      var terms = steps[step];
+      if (step == 0) {
+        begin(sum, terms[0], terms[1], terms[2], terms[3]);
+      } else if (terms.length == 2) {
+        doubleAndAdd(sum, terms[0], terms[1]);
+      } else {
+        doubleAndAdd(sum, terms[0], terms[1], terms[2], terms[3]);
+      }
+      for (int next = 4; next < terms.length; next += 2) {
         add(sum, terms[next], terms[next + 1]);
       }
     }
   }
 
-  private static void begin(long[] sum, long[] a, long[] b) {
-    for (int i = 0; i < sum.length; i++) {
-      sum[i] = a[i] ^ b[i];
+  private static void begin(long[] sum, long[] a, long[] b, long[] c, long[] d) {
+    for (int i = 0; i < PIECE_WORDS; i++) {
+      sum[i] = a[i] ^ b[i] ^ c[i] ^ d[i];
     }
   }
 
   private static void doubleAndAdd(long[] sum, long[] a, long[] b) {
-    for (int i = 0; i < sum.length; i++) {
-      long high = sum[i] & HIGH_BITS;
-      sum[i] = ((sum[i] ^ high) << 1) ^ ((high - (high >>> 7)) & REDUCTIONS) ^ a[i] ^ b[i];
+    for (int i = 0; i < PIECE_WORDS; i++) {
+      sum[i] = doubled(sum[i]) ^ a[i] ^ b[i];
+    }
+  }
+
+  private static void doubleAndAdd(long[] sum, long[] a, long[] b, long[] c, long[] d) {
+    for (int i = 0; i < PIECE_WORDS; i++) {
+      sum[i] = doubled(sum[i]) ^ a[i] ^ b[i] ^ c[i] ^ d[i];
     }
   }
 
   private static void add(long[] sum, long[] a, long[] b) {
-    for (int i = 0; i < sum.length; i++) {
+    for (int i = 0; i < PIECE_WORDS; i++) {
       sum[i] ^= a[i] ^ b[i];
     }
+  }
+
+  /// Each of eight bytes times x.
+  private static long doubled(long word) {
+    long high = word & HIGH_BITS;
+    return ((word ^ high) << 1) ^ ((high - (high >>> 7)) & REDUCTIONS);
   }
 }
