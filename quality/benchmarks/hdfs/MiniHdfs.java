@@ -8,6 +8,8 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.hadoop.crypto.CryptoProtocolVersion;
 import org.apache.hadoop.fs.CreateFlag;
 import org.apache.hadoop.fs.FSDataOutputStream;
 import org.apache.hadoop.fs.Path;
@@ -18,25 +20,33 @@ import org.apache.hadoop.hdfs.MiniDFSCluster;
 import org.apache.hadoop.hdfs.client.HdfsDataOutputStream;
 import org.apache.hadoop.hdfs.protocol.DatanodeID;
 import org.apache.hadoop.hdfs.protocol.DatanodeInfo;
+import org.apache.hadoop.hdfs.server.namenode.EditLogFileOutputStream;
+import org.apache.hadoop.io.EnumSetWritable;
 import org.apache.log4j.Level;
 import org.apache.log4j.Logger;
 
 /// The HDFS of `./dev bench cluster`: a namenode, four datanodes and a client, in the current
-/// folder. Reads the name of a `ClusterRow` from each line, and prints its value. It is run from
-/// its source, so that the build needs no Hadoop.
+/// folder. Reads the name of a `Row` from each line, and prints its value; with files it does what
+/// `FileJobs` does. It is run from its source, so that the build needs no Hadoop.
 final class MiniHdfs {
   private static final int MIB = 1 << 20;
   private static final int STREAM_MIB = 512;
   private static final int FULL_MIB = 1024;
   private static final long ROUND_NANOS = 2_000_000_000L;
+  private static final long SMALL_ROUND_NANOS = 3_000_000_000L;
   private static final Path FOLDER = new Path("/data");
   private static final Path FULL = new Path(FOLDER, "full");
   private static final Path STREAMS = new Path("/streams");
+  private static final Path MILLION = new Path("/million");
+  private static final int SMALL_BYTES = 4096;
+  private static final int THOUSAND = 1000;
 
   private final byte[] buffer = new byte[MIB];
   private MiniDFSCluster cluster;
   private DistributedFileSystem files;
+  private final AtomicInteger small = new AtomicInteger();
   private int made;
+  private int large;
 
   void main() {
     var answers = System.out;
@@ -54,6 +64,9 @@ final class MiniHdfs {
   }
 
   private double measure(String row) throws Exception {
+    if (cluster == null && !row.equals("START")) {
+      start();
+    }
     return switch (row) {
       case "START" -> seconds(this::start);
       case "STREAM_WRITE" ->
@@ -64,6 +77,15 @@ final class MiniHdfs {
       case "SNAPSHOT" -> 1000 * seconds(() -> files.createSnapshot(FOLDER, "snapshot-" + made++));
       case "REPAIR" -> repair();
       case "DATANODE_KILLED" -> longestPauseMillis();
+      case "UPLOAD" ->
+          STREAM_MIB / seconds(() -> write(new Path("/large/" + large++), STREAM_MIB));
+      case "DOWNLOAD" ->
+          STREAM_MIB / seconds(() -> download(new Path("/large/0"), STREAM_MIB * MIB));
+      case "SMALL_UPLOADS_1" -> perSecond(1, this::uploadSmall);
+      case "SMALL_UPLOADS_16" -> perSecond(16, this::uploadSmall);
+      case "SMALL_DOWNLOADS_1" -> perSecond(1, this::downloadSmall);
+      case "SMALL_DOWNLOADS_16" -> perSecond(16, this::downloadSmall);
+      case "LISTING" -> listing();
       default -> throw new IllegalArgumentException("no row " + row);
     };
   }
@@ -78,6 +100,9 @@ final class MiniHdfs {
     configuration.set("dfs.namenode.replication.work.multiplier.per.iteration", "8");
     // A copy is durable before it counts, as with the others.
     configuration.set("dfs.datanode.synconclose", "true");
+    // A close that overtakes the datanodes' reports would sleep for 400 ms.
+    configuration.set("dfs.client.block.write.locateFollowingBlock.initial.delay.ms", "2");
+    configuration.set("dfs.client.block.write.locateFollowingBlock.retries", "15");
     // A writer goes on with two replicas, as with the others.
     configuration.set("dfs.client.block.write.replace-datanode-on-failure.policy", "NEVER");
     cluster = new MiniDFSCluster.Builder(configuration, new File("data")).numDataNodes(4).build();
@@ -88,7 +113,7 @@ final class MiniHdfs {
   }
 
   private void write(Path file, int mebibytes) throws IOException {
-    try (var output = create(file)) {
+    try (var output = create(file, MIB)) {
       for (int i = 0; i < mebibytes; i++) {
         output.write(buffer);
       }
@@ -97,10 +122,10 @@ final class MiniHdfs {
   }
 
   /// Without `SYNC_BLOCK`, `hsync` would make only the last block durable.
-  private FSDataOutputStream create(Path file) throws IOException {
+  private FSDataOutputStream create(Path file, int bufferBytes) throws IOException {
     var flags = EnumSet.of(CreateFlag.CREATE, CreateFlag.SYNC_BLOCK);
     return files.create(
-        file, FsPermission.getFileDefault(), flags, MIB, (short) 3, 128L * MIB, null);
+        file, FsPermission.getFileDefault(), flags, bufferBytes, (short) 3, 128L * MIB, null);
   }
 
   private double readStream() throws Exception {
@@ -140,6 +165,76 @@ final class MiniHdfs {
     return count * 1e9 / (System.nanoTime() - began);
   }
 
+  private void uploadSmall() throws IOException {
+    try (var output = create(new Path("/small/" + small.getAndIncrement()), SMALL_BYTES)) {
+      output.write(buffer, 0, SMALL_BYTES);
+    }
+  }
+
+  private void downloadSmall() throws IOException {
+    download(new Path("/small/" + ThreadLocalRandom.current().nextInt(small.get())), SMALL_BYTES);
+  }
+
+  private void download(Path file, int sizeBytes) throws IOException {
+    var piece = new byte[Math.min(MIB, sizeBytes)];
+    try (var input = files.open(file, piece.length)) {
+      for (int done = 0; done < sizeBytes; done += piece.length) {
+        input.readFully(piece);
+      }
+    }
+  }
+
+  private double listing() throws Exception {
+    if (!files.exists(MILLION)) {
+      makeMillion();
+    }
+    return seconds(() -> {
+      int count = 0;
+      for (var folder : files.listStatus(MILLION)) {
+        count += files.listStatus(folder.getPath()).length;
+      }
+      if (count != THOUSAND * THOUSAND) {
+        throw new IllegalStateException("it lists " + count + " files");
+      }
+    });
+  }
+
+  /// Inside the namenode, and without flushes: this is not measured, and would take many minutes.
+  private void makeMillion() throws IOException {
+    EditLogFileOutputStream.setShouldSkipFsyncForTesting(true);
+    var namenode = cluster.getNameNodeRpc();
+    var flags = new EnumSetWritable<>(EnumSet.of(CreateFlag.CREATE));
+    var mode = FsPermission.getFileDefault();
+    var versions = CryptoProtocolVersion.supported();
+    for (int i = 0; i < THOUSAND * THOUSAND; i++) {
+      var path = "%s/%03d/file-%03d".formatted(MILLION, i / THOUSAND, i % THOUSAND);
+      var file =
+          namenode.create(
+              path, mode, "maker", flags, true, (short) 3, 128L * MIB, versions, null, null);
+      namenode.complete(path, "maker", null, file.getFileId());
+    }
+    EditLogFileOutputStream.setShouldSkipFsyncForTesting(false);
+  }
+
+  private static double perSecond(int threads, Action action) throws Exception {
+    long began = System.nanoTime();
+    Callable<Long> worker =
+        () -> {
+          long count = 0;
+          for (; System.nanoTime() - began < SMALL_ROUND_NANOS; count++) {
+            action.run();
+          }
+          return count;
+        };
+    long count = 0;
+    try (var pool = Executors.newCachedThreadPool()) {
+      for (var done : pool.invokeAll(Collections.nCopies(threads, worker))) {
+        count += done.get();
+      }
+    }
+    return count * 1e9 / (System.nanoTime() - began);
+  }
+
   /// By itself the namenode would wait ten minutes for the datanode: it is told at once.
   private double repair() throws Exception {
     var holders = holders();
@@ -164,7 +259,7 @@ final class MiniHdfs {
 
   /// Appends 4 KiB a hundred times a second, each acknowledged by all replicas.
   private double longestPauseMillis() throws Exception {
-    try (var output = (HdfsDataOutputStream) create(new Path("/appended"))) {
+    try (var output = (HdfsDataOutputStream) create(new Path("/appended"), MIB)) {
       Action append =
           () -> {
             output.write(buffer, 0, 4096);

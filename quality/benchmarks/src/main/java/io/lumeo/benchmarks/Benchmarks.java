@@ -8,6 +8,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.openjdk.jmh.runner.RunnerException;
 
@@ -34,7 +35,9 @@ public final class Benchmarks {
           new Chapter("Over NBD, beside peers", List.of("peers")),
           new Chapter("Flushed writes", List.of("flushes")),
           new Chapter("A datanode's store", List.of("store")),
-          new Chapter("The cluster, beside Ceph and HDFS", List.of("cluster")),
+          new Chapter("The cluster, beside Ceph and HDFS", List.of("cluster-volumes")),
+          new Chapter("Files, beside HDFS and MooseFS", List.of("cluster-files")),
+          new Chapter("Listing files, beside HDFS and MooseFS", List.of("cluster-listing")),
           new Chapter("Erasure coding", List.of("coding")),
           new Chapter("In process", List.of("reads", "trees", "snapshots", "open")),
           new Chapter("The process", List.of("process")),
@@ -57,12 +60,14 @@ public final class Benchmarks {
     }
   }
 
-  /// `hosts` is short for its parts, and `peers` includes `flushes`.
+  /// `hosts` and `cluster` are short for their parts, and `peers` includes `flushes`.
   private static List<String> names(String... arguments) {
     return Stream.of(arguments)
         .flatMap(name ->
             switch (name) {
               case "hosts" -> HOSTS.parts().stream();
+              case "cluster" ->
+                  Stream.of("cluster-volumes", "cluster-files", "cluster-listing", "coding");
               case "peers" -> Stream.of("peers", "flushes");
               default -> Stream.of(name);
             })
@@ -85,7 +90,11 @@ public final class Benchmarks {
       var figures = part(name);
       figures.forEach(figure -> Console.say(figure.row()));
       measured.put(name, figures);
+      renew(measured); // at once: a later part may fail
     }
+  }
+
+  private void renew(Map<String, List<Figure>> measured) throws IOException, InterruptedException {
     var report = new Report(LocalDate.now(ZoneOffset.UTC), Machine.lines());
     for (var chapter : CHAPTERS) {
       if (measured.keySet().containsAll(chapter.parts())) {
@@ -110,7 +119,9 @@ public final class Benchmarks {
       case "peers" -> new PeerBenchmark(lumeo, scratch).run();
       case "flushes" -> FlushBenchmark.run(lumeo, scratch);
       case "store" -> StoreBenchmark.run(scratch);
-      case "cluster" -> new ClusterBenchmark(root, scratch).run();
+      case "cluster-volumes" -> new ClusterBenchmark(root, scratch).run();
+      case "cluster-files" -> new FilesBenchmark(root, scratch).transfers();
+      case "cluster-listing" -> new FilesBenchmark(root, scratch).listing();
       case "cluster-lumeo", "cluster-ceph", "cluster-hdfs", "cluster-plain" ->
           new ClusterBenchmark(root, scratch).alone(name.substring("cluster-".length()));
       case "coding" -> CodingBenchmark.run();
@@ -129,7 +140,8 @@ public final class Benchmarks {
       default ->
           throw new IllegalArgumentException(
               ("no part '%s'; there are peers, flushes, store, coding, reads, trees, snapshots, open, process, metadata, server,"
-                      + " cluster (or alone: cluster-lumeo, -ceph, -hdfs, -plain), and"
+                      + " cluster with its parts cluster-volumes (or alone: cluster-lumeo, -ceph, -hdfs, -plain),"
+                      + " cluster-files and cluster-listing, and"
                       + " hosts with its parts digest, doctor, agent, ssh, carry")
                   .formatted(name));
     };

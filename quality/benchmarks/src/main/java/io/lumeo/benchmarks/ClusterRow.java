@@ -2,7 +2,7 @@ package io.lumeo.benchmarks;
 
 /// What is asked of each cluster, in the order in which it is asked: the last rows kill nodes, and
 /// none comes back.
-enum ClusterRow {
+enum ClusterRow implements Row {
   START("start of a new cluster", Kind.ONCE, "%,.1f s"),
   STREAM_WRITE("512 MiB streamed and flushed", Kind.RATE, "%,.0f MiB/s"),
   STREAM_READ("512 MiB read as a stream", Kind.RATE, "%,.0f MiB/s"),
@@ -23,18 +23,8 @@ enum ClusterRow {
       "longest pause, leader killed, entering new extents", Kind.ONCE, "%,.0f ms"),
   DATANODE_KILLED("longest pause, datanode killed", Kind.ONCE, "%,.0f ms");
 
-  /// How a row is measured and compared.
-  enum Kind {
-    /// In rounds; more is better.
-    RATE,
-    /// In rounds; less is better.
-    TIME,
-    /// Once; less is better.
-    ONCE
-  }
-
-  final String title;
-  final Kind kind;
+  private final String title;
+  private final Kind kind;
   private final String format;
 
   ClusterRow(String title, Kind kind, String format) {
@@ -43,8 +33,18 @@ enum ClusterRow {
     this.format = format;
   }
 
-  /// A value with its unit.
-  String text(double value) {
+  @Override
+  public String title() {
+    return title;
+  }
+
+  @Override
+  public Kind kind() {
+    return kind;
+  }
+
+  @Override
+  public String text(double value) {
     return format.formatted(value);
   }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Hadoop's mini-cluster in a JVM of its own, which also has its client:
 /// `quality/benchmarks/hdfs/MiniHdfs.java` is told the name of a row, and answers with the value.
-final class HdfsCluster implements ClusterContestant {
+final class HdfsCluster implements ClusterContestant<Row> {
   private final Path sources;
   private final Path folder;
   private @Nullable Process process;
@@ -24,8 +24,11 @@ final class HdfsCluster implements ClusterContestant {
   }
 
   @Override
-  public Optional<String> excuse(ClusterRow row) {
-    return switch (row) {
+  public Optional<String> excuse(Row row) {
+    if (!(row instanceof ClusterRow ofVolumes)) {
+      return Optional.empty();
+    }
+    return switch (ofVolumes) {
       case WRITE_1, WRITE_16, FLUSHED_1, FLUSHED_16 -> Optional.of("HDFS cannot overwrite");
       case CLONE -> Optional.of("HDFS has no clones");
       case MEMORY_OF_DATANODE, MEMORY_OF_MASTER -> Optional.of("the mini-cluster is one process");
@@ -35,7 +38,7 @@ final class HdfsCluster implements ClusterContestant {
   }
 
   @Override
-  public double measure(ClusterRow row) throws IOException {
+  public double measure(Row row) throws IOException {
     if (process == null) {
       process = launch();
     }
@@ -47,7 +50,7 @@ final class HdfsCluster implements ClusterContestant {
     var answer = process.inputReader().readLine();
     if (answer == null) {
       throw new IOException(
-          "HDFS has ended at '%s': %s".formatted(row.title, Files.readString(log())));
+          "HDFS has ended at '%s': %s".formatted(row.title(), Files.readString(log())));
     }
     return Double.parseDouble(answer);
   }

@@ -60,6 +60,11 @@ final class LumeoCluster implements VolumeCluster {
     return took;
   }
 
+  /// Its client, once it is started.
+  AdminClient admin() {
+    return requireNonNull(admin);
+  }
+
   @Override
   public void create(String volume, long sizeBytes) throws IOException {
     submit(
@@ -175,7 +180,7 @@ final class LumeoCluster implements VolumeCluster {
   }
 
   private <R extends Record> R call(AdminRequest<R> request) throws IOException {
-    return requireNonNull(admin).call(request);
+    return admin().call(request);
   }
 
   private String uuid(String name) {

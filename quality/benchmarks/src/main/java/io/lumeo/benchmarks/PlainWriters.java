@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// The ceiling: three writers at once, each with a plain file, and no network.
-record PlainWriters(Path folder) implements ClusterContestant {
+record PlainWriters(Path folder) implements ClusterContestant<ClusterRow> {
   private static final int COPIES = 3;
 
   @Override

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /// The rows as jobs of fio, the same for every cluster of volumes.
-final class VolumeJobs implements ClusterContestant {
+final class VolumeJobs implements ClusterContestant<ClusterRow> {
   static final long STREAM_BYTES = 512L << 20;
   static final long FULL_BYTES = 1L << 30;
 
