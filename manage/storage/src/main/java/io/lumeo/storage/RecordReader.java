@@ -24,6 +24,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,11 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
 
   /// JSON has no such numbers, so they are written as strings.
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
+
+  // The JDK works these out anew whenever it is asked, and masters ask for each command.
+
+  private static final Map<Class<?>, List<Class<?>>> SUBTYPES = new ConcurrentHashMap<>();
+  private static final Map<RecordComponent, Boolean> NULLABLE = new ConcurrentHashMap<>();
 
   /// Reads a record, or the subtype of a sealed interface that the tree selects.
   Object object(@Nullable Object tree, Class<?> declared) throws InvalidJson {
@@ -63,7 +69,7 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
       throw missing(Records.TYPE);
     }
     var known = new ArrayList<String>();
-    for (var subtype : Records.subtypes(sealed)) {
+    for (var subtype : SUBTYPES.computeIfAbsent(sealed, Records::subtypes)) {
       known.add(Records.typeName(subtype).orElseThrow());
       if (known.getLast().equals(name)) {
         return subtype;
@@ -90,7 +96,7 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
     var name = component.getName();
     var tree = fields.get(name);
     if (tree == null) {
-      if (Records.isNullable(component) && (!stored || fields.containsKey(name))) {
+      if (NULLABLE.computeIfAbsent(component, Records::isNullable) && (!stored || fields.containsKey(name))) {
         return component.getType() == Optional.class ? Optional.empty() : null;
       }
       if (stored || !Records.mayBeLeftOut(component)) {
