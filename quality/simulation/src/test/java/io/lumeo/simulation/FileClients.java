@@ -62,13 +62,16 @@ final class FileClients {
           var draft = client.draft();
           var all = MemorySegment.ofArray(bytes);
           int spanBytes = Span.maxBytes(cluster.shape.geometry());
-          CompletableFuture<?> appended = completedFuture(Done.DONE);
+          CompletableFuture<?> earlier = completedFuture(Done.DONE);
+          CompletableFuture<?> appended = earlier;
           for (int at = 0; at + spanBytes <= bytes.length; at += spanBytes) {
             var span = all.asSlice(at, spanBytes);
-            appended = appended.thenCompose(_ -> draft.append(span, Redundancy.DEFAULT));
+            var next = earlier.thenCompose(_ -> draft.append(span, Redundancy.DEFAULT));
+            earlier = appended;
+            appended = next;
           }
           var last = all.asSlice(bytes.length - bytes.length % spanBytes);
-          return appended
+          return earlier
               .thenCompose(_ -> draft.finish(last, Redundancy.DEFAULT, etag(bytes), change))
               .exceptionallyCompose(why -> draft.discard().thenCompose(_ -> failedFuture(why)));
         });

@@ -11,6 +11,7 @@ import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
@@ -33,7 +34,9 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /// Files in a simulated cluster: random histories, and the stories that chance would rarely tell.
@@ -144,6 +147,32 @@ class FilesTest {
     cluster.await(late);
     assertThat(cluster.await(clients.read(OTHER, head("late")))).isEqualTo(bytes);
     assertThat(cluster.await(clients.read(ONE, head("other")))).isEqualTo(other);
+  }
+
+  @Test
+  void aSpanIsWrittenWhileTheOneBeforeItWaitsButIsCommittedAfterIt() throws ClusterException {
+    var released = new CompletableFuture<Done>();
+    var asked = new TreeSet<Integer>();
+    var writtenUpTo = new AtomicLong();
+    cluster.intercept((from, _, request, service) -> {
+      if (request instanceof DatanodeRequest.Write write) {
+        writtenUpTo.accumulateAndGet(write.offset() + write.data().byteSize(), Math::max);
+      }
+      if (request instanceof FileRequest.Change(_, FileChange.Append append)) {
+        asked.add(append.index());
+        return released.thenCompose(_ -> service.handle(from, request));
+      }
+      return service.handle(from, request);
+    });
+    var bytes = bytes(3 * SPAN + 1);
+    var stored = clients.put(ONE, "large", bytes);
+    cluster.runUntil("the second span is written", () -> writtenUpTo.get() == 2L * SPAN);
+    cluster.run(Duration.ofSeconds(1));
+    assertThat(asked).containsExactly(0);
+
+    released.complete(Done.DONE);
+    cluster.await(stored);
+    assertThat(cluster.await(clients.read(OTHER, head("large")))).isEqualTo(bytes);
   }
 
   @Test

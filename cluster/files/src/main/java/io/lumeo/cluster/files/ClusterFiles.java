@@ -383,7 +383,7 @@ public final class ClusterFiles implements FileStore, Closeable {
 
   private record Stored(FileRequest.Changed changed, long sizeBytes, String etag) {}
 
-  /// Reads the next span while the last is being written.
+  /// Reads a span while the one before it is written, and the one before that is flushed.
   private Stored store(
       String path,
       InputStream body,
@@ -394,29 +394,41 @@ public final class ClusterFiles implements FileStore, Closeable {
     var draft = calls.call(() -> completedFuture(client.draft()));
     var digest = Etags.digest();
     int spanBytes = Span.maxBytes(client.geometry());
-    CompletableFuture<?> appended = completedFuture(Done.DONE);
+    CompletableFuture<?> earlier = completedFuture(Done.DONE);
+    CompletableFuture<?> appended = earlier;
     long sizeBytes = 0;
     try {
       while (true) {
-        var span = body.readNBytes(spanBytes);
-        digest.update(span);
-        sizeBytes += span.length;
-        var bytes = MemorySegment.ofArray(span);
+        var bytes = read(body, spanBytes, Math.max(expectedBytes, sizeBytes) >= spanBytes);
+        digest.update(bytes.asByteBuffer());
+        sizeBytes += bytes.byteSize();
         var kept = redundancy.of(Math.max(expectedBytes, sizeBytes));
-        var _ = Calls.await(appended);
-        if (span.length < spanBytes) {
+        var _ = Calls.await(earlier);
+        if (bytes.byteSize() < spanBytes) {
           var etag = Etags.of(digest);
           var change = atEnd.get();
           return new Stored(
               calls.call(() -> draft.finish(bytes, kept, etag, change)), sizeBytes, etag);
         }
+        earlier = appended;
         appended = calls.start(() -> draft.append(bytes, kept));
       }
     } catch (IOException | RuntimeException e) {
-      var last = appended.handle((_, _) -> Done.DONE);
+      var last = CompletableFuture.allOf(earlier, appended).handle((_, _) -> Done.DONE);
       tidyUp(() -> last.thenComposeAsync(_ -> draft.discard(), client.loop()));
       throw e;
     }
+  }
+
+  /// Up to `spanBytes`. A small file does not get a whole span of memory, and a large one is not
+  /// gathered in small buffers first.
+  private static MemorySegment read(InputStream body, int spanBytes, boolean large)
+      throws IOException {
+    if (!large) {
+      return MemorySegment.ofArray(body.readNBytes(spanBytes));
+    }
+    var span = new byte[spanBytes];
+    return MemorySegment.ofArray(span).asSlice(0, body.readNBytes(span, 0, spanBytes));
   }
 
   /// Waits also on a thread that was interrupted, as by Ctrl-C.

@@ -105,6 +105,7 @@ final class Compactor {
                 writer.store(
                     copy,
                     span.checksums(),
+                    SegmentWriter.Turn.ALONE,
                     to -> new FileChange.MoveSpan(span.segment(), span.offset(), to)));
     return Surroundings.recover(moved.thenApply(_ -> Done.DONE), why -> skip(span, why));
   }

@@ -14,12 +14,17 @@ import java.util.function.Function;
 /// The bytes of a file or part that is being uploaded. Nobody sees them until [#finish]; if their
 /// writer dies first, the masters drop them.
 ///
-/// One call at a time, on the loop of its [FileClient]. Bytes are on the heap, at most
+/// Calls need not wait for one another: a span travels while the one before it is flushed, and they
+/// are committed in order. After one has failed, all later ones do.
+///
+/// For use on the loop of its [FileClient]. Bytes are on the heap, at most
 /// [io.lumeo.cluster.protocol.Span#maxBytes] a call, and must never change.
 public final class Draft {
   private final Surroundings around;
   private final Function<Redundancy, SegmentWriter> writers;
   private final long id;
+  private CompletableFuture<Done> lastWritten = completedFuture(Done.DONE);
+  private CompletableFuture<?> lastCommitted = completedFuture(Done.DONE);
   private int spans;
   private boolean begun;
   private boolean ended;
@@ -49,7 +54,7 @@ public final class Draft {
       Function<FileChange.Content, FileChange> change) {
     var changed =
         bytes.byteSize() == 0
-            ? around.change(change.apply(new FileChange.Content(id, spans, null, etag)))
+            ? lastCommitted.thenCompose(_ -> around.change(change.apply(new FileChange.Content(id, spans, null, etag))))
             : store(
                 bytes,
                 redundancy,
@@ -68,7 +73,17 @@ public final class Draft {
 
   private CompletableFuture<FileRequest.Changed> store(
       MemorySegment bytes, Redundancy redundancy, Function<FileChange.Written, FileChange> change) {
-    return writers.apply(redundancy).store(bytes, Checksums.of(bytes, around.geometry()), change);
+    var checksums = Checksums.of(bytes, around.geometry());
+    var written = new CompletableFuture<Done>();
+    var turn = new SegmentWriter.Turn(lastCommitted, () -> written.complete(Done.DONE));
+    var committed =
+        lastWritten.thenCompose(
+            _ -> writers.apply(redundancy).store(bytes, checksums, turn, change));
+    // If it fails before it is written, the next is not even begun.
+    around.loop().when(committed, _ -> written.complete(Done.DONE), written::completeExceptionally);
+    lastWritten = written;
+    lastCommitted = committed;
+    return committed;
   }
 
   /// One that is lost does no harm: many follow before the masters give up.

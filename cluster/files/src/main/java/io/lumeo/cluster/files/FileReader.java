@@ -91,7 +91,7 @@ public final class FileReader {
     return Surroundings.recover(
         segments.read(chunk),
         failure ->
-            locate(chunk.position())
+            locateAgain(chunk.position())
                 .thenCompose(now -> {
                   return failures >= (failure.code() == Code.DAMAGED ? 1 : RETRIES)
                       ? failedFuture(failure)
@@ -108,9 +108,15 @@ public final class FileReader {
         .thenCompose(flaws ->
             flaws.isEmpty()
                 ? completedFuture(flaws)
-                : locate(chunk.position())
+                : locateAgain(chunk.position())
                     .thenCompose(
                         now -> now.equals(chunk) ? completedFuture(flaws) : segments.check(now)));
+  }
+
+  /// A master locates a version without confirming that it leads. The question before does confirm
+  /// that, and so takes this client away from one that has been deposed.
+  private CompletableFuture<Chunk> locateAgain(long position) {
+    return around.ask(new FileRequest.GetVersion(version, false)).thenCompose(_ -> locate(position));
   }
 
   private CompletableFuture<Chunk> locate(long position) {

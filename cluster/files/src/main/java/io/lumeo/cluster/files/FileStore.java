@@ -31,7 +31,8 @@ public interface FileStore {
   /// Stores all of `body`, which is not closed, as the latest version of `path`. If `body` throws,
   /// even at its end, this throws the same and nothing is stored.
   ///
-  /// @param expectedBytes the size if it is known, else 0; it only chooses the redundancy
+  /// @param expectedBytes the size if it is known, else 0; it only chooses the redundancy and the
+  ///   buffers
   /// @param metadata is read only when `body` has ended
   FileVersion put(
       String path,

@@ -53,6 +53,14 @@ final class SegmentWriter {
     }
   }
 
+  /// The place of a span among those of its upload.
+  ///
+  /// @param earlier the span is committed only after this has succeeded
+  /// @param whenWritten run when the replicas have all of it, and their flush is asked for
+  record Turn(CompletableFuture<?> earlier, Runnable whenWritten) {
+    static final Turn ALONE = new Turn(completedFuture(Done.DONE), () -> {});
+  }
+
   private final Surroundings around;
   private final Gateway gateway;
   private final Redundancy redundancy;
@@ -78,8 +86,9 @@ final class SegmentWriter {
   CompletableFuture<FileRequest.Changed> store(
       MemorySegment bytes,
       List<Integer> checksums,
+      Turn turn,
       Function<FileChange.Written, FileChange> change) {
-    return new Storing(bytes, checksums, change).begin();
+    return new Storing(bytes, checksums, turn, change).begin();
   }
 
   /// Gives its segment back, for another writer to go on with.
@@ -102,15 +111,18 @@ final class SegmentWriter {
   private final class Storing {
     private final MemorySegment bytes;
     private final List<Integer> checksums;
+    private final Turn turn;
     private final Function<FileChange.Written, FileChange> change;
     private int failures;
 
     Storing(
         MemorySegment bytes,
         List<Integer> checksums,
+        Turn turn,
         Function<FileChange.Written, FileChange> change) {
       this.bytes = bytes;
       this.checksums = checksums;
+      this.turn = turn;
       this.change = change;
     }
 
@@ -131,7 +143,7 @@ final class SegmentWriter {
       held.pending++;
       return Surroundings.andFinally(
           around.either(
-              write(held, offset), () -> commit(held, offset), failure -> elsewhere(held, failure)),
+              write(held, offset), () -> turn.earlier().thenCompose(_ -> commit(held, offset)), failure -> elsewhere(held, failure)),
           () -> finished(held));
     }
 
@@ -148,7 +160,14 @@ final class SegmentWriter {
       return around.within(
           around.timings().lease().multipliedBy(20),
           "the datanodes do not take the bytes; lumeo cluster status tells why",
-          small ? written : written.thenCompose(_ -> held.volume.flush()));
+          small ? written : written.thenCompose(_ -> flush(held)));
+    }
+
+    /// In this order, or the flush would wait behind the next span's bytes.
+    private CompletableFuture<Done> flush(Held held) {
+      var flushed = held.volume.flush();
+      turn.whenWritten().run();
+      return flushed;
     }
 
     private CompletableFuture<FileRequest.Changed> commit(Held held, int offset) {

@@ -47,7 +47,7 @@ final class FileService {
       case FileRequest.Head(var path) -> read(files -> found(files.head(path)));
       case FileRequest.GetVersion(var id, _) -> read(files -> found(files.version(id)));
       case FileRequest.ListFiles(var query, _) -> read(files -> files.list(query));
-      case FileRequest.Locate(var id, var position) -> read(files -> files.locate(id, position));
+      case FileRequest.Locate(var id, var position) -> locate(id, position);
       case FileRequest.GetUpload(var id, var after) -> read(files -> files.parts(id, after));
       case FileRequest.ListUploads page ->
           read(files -> new FileRequest.Uploads(files.uploads(page)));
@@ -87,6 +87,13 @@ final class FileService {
         });
   }
 
+  /// The bytes of a version never change, and a reader proves them. So a place that is out of date
+  /// costs it only a second try, whereas a confirmation would cost every read an entry in the log.
+  private CompletableFuture<FileRequest.Located> locate(long version, long position) {
+    Question<FileRequest.Located> question = files -> files.locate(version, position);
+    return term.state().files().version(version).isPresent() ? answer(question) : read(question);
+  }
+
   private Segment beginAppending(FileState files, long id) throws ClusterException {
     offers.taken(id);
     return files
@@ -100,13 +107,14 @@ final class FileService {
   }
 
   private <R> CompletableFuture<R> read(Question<R> question) {
-    return term.confirm()
-        .thenCompose(_ -> {
-          try {
-            return completedFuture(question.answer(term.state().files()));
-          } catch (ClusterException refusal) {
-            return failedFuture(refusal);
-          }
-        });
+    return term.confirm().thenCompose(_ -> answer(question));
+  }
+
+  private <R> CompletableFuture<R> answer(Question<R> question) {
+    try {
+      return completedFuture(question.answer(term.state().files()));
+    } catch (ClusterException refusal) {
+      return failedFuture(refusal);
+    }
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.cluster.node;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.files.Flaw;
@@ -15,6 +16,7 @@ import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.testing.Timeouts;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -145,11 +147,16 @@ class ClusterFilesTest {
     var before = segmentOf(file);
 
     assertThat(files.delete("gc/junk", Precondition.NONE)).isEmpty();
-    files.collect((_, _) -> {});
+    // The gateway may have taken the segment first; then the collection does not wait for it.
+    var ask = new AdminRequest.GetVolumes(List.of(Segment.volume(before)));
+    await()
+        .atMost(Timeouts.HANG)
+        .until(() -> {
+          files.collect((_, _) -> {});
+          return admin.call(ask).volumes().isEmpty();
+        });
 
     assertThat(segmentOf(file)).isNotEqualTo(before);
-    var volume = List.of(Segment.volume(before));
-    assertThat(admin.call(new AdminRequest.GetVolumes(volume)).volumes()).isEmpty();
     assertThat(files.read(file, 0, kept.length).readAllBytes()).isEqualTo(kept);
   }
 

@@ -30,7 +30,8 @@ public sealed interface FileRequest<R extends Record> extends Request<R> {
 
   record ListFiles(FileQuery query, boolean stale) implements FileRequest<FilePage> {}
 
-  /// A page of the spans of a version, from the one that holds the byte at `position` on.
+  /// A page of the spans of a version, from the one that holds the byte at `position` on. A leader
+  /// that has the version answers without confirming that it leads, so the places may be old.
   record Locate(long version, long position) implements FileRequest<Located> {}
 
   /// Spans, and the segments that they are in.
