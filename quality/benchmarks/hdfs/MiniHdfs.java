@@ -77,8 +77,7 @@ final class MiniHdfs {
       case "SNAPSHOT" -> 1000 * seconds(() -> files.createSnapshot(FOLDER, "snapshot-" + made++));
       case "REPAIR" -> repair();
       case "DATANODE_KILLED" -> longestPauseMillis();
-      case "UPLOAD" ->
-          STREAM_MIB / seconds(() -> write(new Path("/large/" + large++), STREAM_MIB));
+      case "UPLOAD" -> STREAM_MIB / seconds(() -> write(new Path("/large/" + large++), STREAM_MIB));
       case "DOWNLOAD" ->
           STREAM_MIB / seconds(() -> download(new Path("/large/0"), STREAM_MIB * MIB));
       case "SMALL_UPLOADS_1" -> perSecond(1, this::uploadSmall);

@@ -96,7 +96,8 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
     var name = component.getName();
     var tree = fields.get(name);
     if (tree == null) {
-      if (NULLABLE.computeIfAbsent(component, Records::isNullable) && (!stored || fields.containsKey(name))) {
+      if (NULLABLE.computeIfAbsent(component, Records::isNullable)
+          && (!stored || fields.containsKey(name))) {
         return component.getType() == Optional.class ? Optional.empty() : null;
       }
       if (stored || !Records.mayBeLeftOut(component)) {

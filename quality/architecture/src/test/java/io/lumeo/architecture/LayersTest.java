@@ -273,6 +273,7 @@ class LayersTest {
                   "benchmarks",
                   Set.of(
                       "cluster.erasure",
+                      "cluster.files",
                       "cluster.network",
                       "cluster.store",
                       "cluster.protocol",

@@ -69,13 +69,15 @@ final class ClusterBenchmark {
   private static Optional<Figure> promise(ClusterRow row, double value) {
     return switch (row) {
       case START ->
-          Optional.of(new Figure(row.title(), "once", value, " s", new Target.AtMost(START_SECONDS)));
+          Optional.of(
+              new Figure(row.title(), "once", value, " s", new Target.AtMost(START_SECONDS)));
       case REPAIR ->
           Optional.of(
               new Figure(row.title(), "once", value, " s", new Target.AtMost(REPAIR_SECONDS)));
       case LEADER_KILLED_GROWING ->
           Optional.of(
-              new Figure(row.title(), "once", value, " ms", new Target.AtMost(LEADER_PAUSE_MILLIS)));
+              new Figure(
+                  row.title(), "once", value, " ms", new Target.AtMost(LEADER_PAUSE_MILLIS)));
       default -> Optional.empty();
     };
   }

@@ -21,7 +21,7 @@ record FilesBenchmark(Path root, Path scratch) {
 
   private List<Figure> run(Set<FileRow> rows) throws IOException, InterruptedException {
     var figures = new ArrayList<Figure>();
-    var folder = Files.createTempDirectory(scratch, "files");
+    var folder = within(scratch, "files");
     try (var ours = new FileJobs(new LumeoFiles(root, within(folder, "lumeo")));
         var hdfs = new HdfsCluster(root, within(folder, "hdfs"));
         var moose = new FileJobs(new MooseFiles(root, within(folder, "moosefs")))) {

@@ -34,7 +34,9 @@ final class Rounds<R extends Row> {
     var rounds = new Rounds<>(row, all.getFirst().name());
     var able = all.stream().filter(one -> one.excuse(row).isEmpty()).toList();
     boolean once = row.kind() == Kind.ONCE;
-    for (int round = once || row.kind() == Kind.LONG_TIME ? 0 : -1; round < (once ? 1 : COUNT); round++) {
+    for (int round = once || row.kind() == Kind.LONG_TIME ? 0 : -1;
+        round < (once ? 1 : COUNT);
+        round++) {
       for (var one : able) {
         Program.run("sync"); // nobody pays for what the one before has left in the page cache
         double value = one.measure(row);

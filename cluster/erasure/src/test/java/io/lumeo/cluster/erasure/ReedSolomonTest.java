@@ -54,7 +54,8 @@ class ReedSolomonTest {
 
   /// Around the widths of words and vectors, and around the engines' pieces.
   @ParameterizedTest
-  @ValueSource(ints = {0, 1, 7, 8, 9, 31, 63, 64, 65, 4079, 4080, 4081, 16_383, 16_384, 16_385, 80_001})
+  @ValueSource(
+      ints = {0, 1, 7, 8, 9, 31, 63, 64, 65, 4079, 4080, 4081, 16_383, 16_384, 16_385, 80_001})
   void bothEnginesGiveTheSameBytesAtAnyLengthAndTouchNoOthers(int lengthBytes) {
     var fragments = encoded(6, 3, lengthBytes, ISA_L);
     for (var engine : List.of(Engine.java(), ISA_L)) {

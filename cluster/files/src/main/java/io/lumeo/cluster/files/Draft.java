@@ -54,7 +54,8 @@ public final class Draft {
       Function<FileChange.Content, FileChange> change) {
     var changed =
         bytes.byteSize() == 0
-            ? lastCommitted.thenCompose(_ -> around.change(change.apply(new FileChange.Content(id, spans, null, etag))))
+            ? lastCommitted.thenCompose(
+                _ -> around.change(change.apply(new FileChange.Content(id, spans, null, etag))))
             : store(
                 bytes,
                 redundancy,

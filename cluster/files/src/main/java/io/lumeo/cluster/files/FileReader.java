@@ -116,7 +116,9 @@ public final class FileReader {
   /// A master locates a version without confirming that it leads. The question before does confirm
   /// that, and so takes this client away from one that has been deposed.
   private CompletableFuture<Chunk> locateAgain(long position) {
-    return around.ask(new FileRequest.GetVersion(version, false)).thenCompose(_ -> locate(position));
+    return around
+        .ask(new FileRequest.GetVersion(version, false))
+        .thenCompose(_ -> locate(position));
   }
 
   private CompletableFuture<Chunk> locate(long position) {

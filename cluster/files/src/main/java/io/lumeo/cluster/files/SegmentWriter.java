@@ -143,7 +143,9 @@ final class SegmentWriter {
       held.pending++;
       return Surroundings.andFinally(
           around.either(
-              write(held, offset), () -> turn.earlier().thenCompose(_ -> commit(held, offset)), failure -> elsewhere(held, failure)),
+              write(held, offset),
+              () -> turn.earlier().thenCompose(_ -> commit(held, offset)),
+              failure -> elsewhere(held, failure)),
           () -> finished(held));
     }
 
