@@ -1,5 +1,6 @@
 package io.lumeo.s3;
 
+import static io.lumeo.storage.SigningKey.ALGORITHM;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.s3.S3Exception.Code;
@@ -20,7 +21,6 @@ import java.util.stream.Collectors;
 /// The AWS Signature Version 4 that a request claims, in its `Authorization` header or as a
 /// presigned URL. Any region is accepted.
 final class Signature {
-  static final String ALGORITHM = "AWS4-HMAC-SHA256";
   static final String CONTENT_SHA256 = "x-amz-content-sha256";
   static final String UNSIGNED_PAYLOAD = "UNSIGNED-PAYLOAD";
   static final DateTimeFormatter TIME =

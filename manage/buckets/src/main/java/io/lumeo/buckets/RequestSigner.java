@@ -2,6 +2,7 @@ package io.lumeo.buckets;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.storage.SigningKey;
 import io.lumeo.storage.Sha256;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -22,8 +23,6 @@ import javax.crypto.spec.SecretKeySpec;
 /// Signs requests to S3 with AWS Signature Version 4, content included. Not a record, whose text
 /// would show the secret.
 final class RequestSigner {
-  private static final String ALGORITHM = "AWS4-HMAC-SHA256";
-  private static final String HMAC = "HmacSHA256";
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -58,17 +57,13 @@ final class RequestSigner {
     var query = Objects.requireNonNullElse(url.getRawQuery(), "");
     var canonical = String.join("\n", method, path, query, lines, names, contentSum);
 
-    var scope = List.of(time.substring(0, 8), region, "s3", "aws4_request");
-    var key = ("AWS4" + secret).getBytes(UTF_8);
-    for (var part : scope) {
-      key = hmac(key, part);
-    }
-    var scopeText = String.join("/", scope);
-    var signature = hmac(key, String.join("\n", ALGORITHM, time, scopeText, Sha256.hex(canonical)));
+    var scope = String.join("/", time.substring(0, 8), region, "s3", "aws4_request");
+    var signature =
+        new SigningKey(secret, scope).sign(SigningKey.ALGORITHM, time, scope, Sha256.hex(canonical));
     headers.put(
         "authorization",
         "%s Credential=%s/%s,SignedHeaders=%s,Signature=%s"
-            .formatted(ALGORITHM, keyId, scopeText, names, HexFormat.of().formatHex(signature)));
+            .formatted(SigningKey.ALGORITHM, keyId, scope, names, signature));
     headers.remove("host");
     return headers;
   }
@@ -79,15 +74,5 @@ final class RequestSigner {
         .replace("+", "%20")
         .replace("*", "%2A")
         .replace("%7E", "~");
-  }
-
-  private static byte[] hmac(byte[] key, String text) {
-    try {
-      var mac = Mac.getInstance(HMAC);
-      mac.init(new SecretKeySpec(key, HMAC));
-      return mac.doFinal(text.getBytes(UTF_8));
-    } catch (GeneralSecurityException e) {
-      throw new AssertionError("every JDK has " + HMAC, e);
-    }
   }
 }

@@ -2,6 +2,15 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.IntStream;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.List;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.buckets.ObjectStore;
+import io.lumeo.buckets.BucketUrl;
+import io.lumeo.buckets.S3Store;
 import io.lumeo.server.WholeCommand;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Tool;
@@ -19,7 +28,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The commands copy snapshots of a real pool to the S3 of a real gateway, over TLS, and back.
+/// The commands copy snapshots of a real pool to an S3 and back: to a real gateway of ours over TLS,
+/// and to MinIO.
 @Nightly
 @Tag("buckets")
 @Tag("copies")
@@ -27,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CopiesInABucketTest {
   private static final int BLOCK = 64 << 10;
   private static final int MIB = 1 << 20;
+  private static final String REGION = "eu-north-1";
   private static final String URL = "s3://backups/host+1";
 
   private final Map<String, String> variables = new HashMap<>();
@@ -58,6 +69,65 @@ class CopiesInABucketTest {
       bringBack();
       deleteAll();
     }
+  }
+
+  @Test
+  void andSoItDoesWithAnS3ThatOthersWrote() throws IOException, StorageFailure {
+    var key = new S3Cluster.Key("host1", "a/secret+of=MinIO");
+    var address = LocalCluster.randomLoopback();
+    try (var minio = startMinio(address + ":9000", key)) {
+      minio.await(() -> makesBucket("http://" + address + ":9000/backups", key));
+      variables.put("LUMEO_DIR", folder.resolve("home").toString());
+      variables.put("AWS_ENDPOINT_URL", "http://" + address + ":9000");
+      variables.put("AWS_REGION", REGION);
+      variables.put("AWS_ACCESS_KEY_ID", key.id());
+      variables.put("AWS_SECRET_ACCESS_KEY", "wrong");
+      ok("pool create --data-size 64M --dir " + folder.resolve("home"));
+      ok("volume create v " + (9 * MIB + 4096));
+
+      assertThat(lumeo("volume copy v " + URL).stderr()).contains("check AWS_SECRET_ACCESS_KEY");
+      variables.put("AWS_SECRET_ACCESS_KEY", key.secret());
+      variables.put("AWS_REGION", "elsewhere");
+      assertThat(lumeo("bucket list " + URL).stderr()).contains("AWS_REGION");
+      variables.put("AWS_REGION", REGION);
+      assertThat(lumeo("bucket list s3://none").stderr()).contains("NoSuchBucket");
+
+      copyTwo();
+      bringBack();
+      deleteAll();
+      listMoreThanAPageOfOddNames();
+    }
+  }
+
+  private Tool.Background startMinio(String address, S3Cluster.Key key) {
+    return Tool.of(List.of(S3Cluster.fetched("minio").toString()))
+        .with("MINIO_ROOT_USER", key.id())
+        .with("MINIO_ROOT_PASSWORD", key.secret())
+        .with("MINIO_REGION", REGION)
+        .with("MINIO_BROWSER", "off")
+        .with("MINIO_UPDATE", "off")
+        .start("server", "--address", address, "--certs-dir", folder.resolve("certs"), folder.resolve("minio"));
+  }
+
+  private static boolean makesBucket(String url, S3Cluster.Key key) {
+    return Tool.of(List.of("curl", "-sf", "--noproxy", "*", "-X", "PUT", url))
+            .run("--aws-sigv4", "aws:amz:%s:s3".formatted(REGION), "-u", key.id() + ":" + key.secret())
+            .exit()
+        == 0;
+  }
+
+  private void listMoreThanAPageOfOddNames() throws StorageFailure {
+    var store =
+        S3Store.open(
+            BucketUrl.parse(URL), name -> Optional.ofNullable(variables.get(name)), InstantSource.system());
+    var names = IntStream.rangeClosed(1000, 2000).mapToObj(i -> "a b+c%2F&*~=键/" + i).toList();
+    for (var name : names) {
+      store.put(name, new byte[1]);
+    }
+    assertThat(store.list("a b+")).map(ObjectStore.Listed::key).isEqualTo(names);
+    assertThat(store.get(names.getLast(), 1)).isPresent();
+    store.delete(names.getLast());
+    assertThat(store.get(names.getLast(), 1)).isEmpty();
   }
 
   /// The first has a whole slot, a block of zeroes and a short last block; the second has grown.

@@ -45,6 +45,10 @@ record S3Cluster(InProcessCluster nodes, Path certificate) implements Closeable 
         "{\"s3_address\": \"%s:10202\", \"s3_certificate\": \"%s\", \"s3_key\": \"%s\","
             .formatted(address, certificate, key);
     Files.writeString(second, settings + Files.readString(second).substring(1));
+    for (var node : List.of("master-1", "gateway-1")) {
+      var file = own.path().resolve("configs/" + node + ".json");
+      Files.writeString(file, "{\"log_dir\": \"../logs\"," + Files.readString(file).substring(1));
+    }
     return new S3Cluster(InProcessCluster.start(LocalCluster.open(own)), certificate);
   }
 
@@ -54,6 +58,11 @@ record S3Cluster(InProcessCluster nodes, Path certificate) implements Closeable 
 
   String https() {
     return nodes.layout().s3Urls().getLast();
+  }
+
+  /// What the master or the first gateway has logged, as `master-1.audit`.
+  String log(String name) throws IOException {
+    return Files.readString(nodes.folder().resolve("logs/" + name + ".jsonl"));
   }
 
   Tool.Result lumeo(String line) {
@@ -72,6 +81,12 @@ record S3Cluster(InProcessCluster nodes, Path certificate) implements Closeable 
             .map(line -> line.split("=", 2)[1])
             .toList();
     return new Key(values.getFirst(), values.getLast());
+  }
+
+  /// Where something is that only nightly tests need; it is fetched at the first time.
+  static Path fetched(String what) {
+    var script = Path.of(System.getProperty("lumeo.root"), "quality/rig/fetch-tools");
+    return Path.of(Tool.of(List.of(script.toString())).run(what).expectSuccess().stdout().strip());
   }
 
   /// A program that has a key in its environment.
