@@ -91,6 +91,28 @@ class NodeApiTest {
   }
 
   @Test
+  @Order(1)
+  void rulesAreSetInPartAndKeepLessOnlyWithConsent() {
+    var rule = "/api/v1/rules?prefix=logs/";
+    admin(follower, "PUT", rule + "&keep_versions=forever&coding=6+3&coding_after=1h30m");
+    assertThat(admin(follower, "PUT", rule + "&replicas=2"))
+        .isEqualTo(
+            """
+            200 {"prefix":"logs/","keep_versions":"forever","keep_trash":"1d","replicas":2,"coding":"6+3","coding_after":"90m","coding_min_bytes":0}
+            """);
+    for (var mistake : List.of("keep_trash=soon", "replicas=4", "coding=6", "coding=0+0")) {
+      assertThat(admin(follower, "PUT", rule + "&" + mistake)).as(mistake).startsWith("400");
+    }
+    assertThat(admin(follower, "PUT", "/api/v1/rules?replicas=1")).startsWith("400");
+    assertThat(admin(follower, "PUT", rule + "&keep_versions=30d")).startsWith("422");
+    assertThat(admin(follower, "DELETE", rule)).startsWith("422").contains("confirm=1");
+    assertThat(admin(leader, "GET", "/api/v1/rules")).contains("\"keep_versions\":\"forever\"");
+
+    assertThat(admin(follower, "DELETE", rule + "&confirm=1")).contains("\"prefix\":\"\"");
+    assertThat(admin(leader, "GET", "/api/v1/rules")).startsWith("200").doesNotContain("logs/");
+  }
+
+  @Test
   @Order(2)
   void everyOperationIsInTheManualAndNoneThatChangesSomethingIsOpen() throws IOException {
     var manual = new StringBuilder();

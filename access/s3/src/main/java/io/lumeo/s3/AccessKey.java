@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// An access key of S3 and what it may do, without its secret.
 ///
 /// @param role a viewer reads and lists; an operator also writes, deletes and makes buckets; an
-///   administrator also deletes buckets and versions, and turns versioning on
+///   administrator also deletes buckets and versions, and enables or suspends versioning
 /// @param prefixes the beginnings of the paths that it may use, each `BUCKET/` or longer; empty for
 ///   all
 /// @param expiresAt null for never

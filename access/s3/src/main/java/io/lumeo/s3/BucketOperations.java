@@ -32,15 +32,24 @@ final class BucketOperations {
 
   Response list(Call call) throws IOException {
     var prefix = call.request().parameter("prefix").orElse("");
+    var after = call.request().parameter("continuation-token").orElse("");
+    int limit = Math.max(1, call.request().count("max-buckets", Integer.MAX_VALUE));
+    var rest =
+        buckets.all().entrySet().stream()
+            .filter(it -> it.getKey().startsWith(prefix) && it.getKey().compareTo(after) > 0)
+            .filter(it -> call.caller().touches(it.getKey()))
+            .toList();
     var list = new Xml("Buckets");
-    buckets
-        .all()
-        .forEach((name, time) -> {
-          if (call.caller().touches(name) && name.startsWith(prefix)) {
-            list.add(new Xml("Bucket").add("Name", name).add("CreationDate", time));
-          }
-        });
-    return Response.of(Xml.result("ListAllMyBucketsResult").add(owner("Owner")).add(list));
+    rest.stream()
+        .limit(limit)
+        .forEach(it ->
+            list.add(
+                new Xml("Bucket").add("Name", it.getKey()).add("CreationDate", it.getValue())));
+    return Response.of(
+        Xml.result("ListAllMyBucketsResult")
+            .add(owner("Owner"))
+            .add(list)
+            .add("ContinuationToken", rest.size() > limit ? rest.get(limit - 1).getKey() : null));
   }
 
   /// A key for a part of the bucket may, too: backup tools make sure of their bucket this way. The
@@ -75,21 +84,23 @@ final class BucketOperations {
 
   Response versioning(Call call) throws IOException {
     require(call);
-    var status = buckets.isVersioned(call.bucket()) ? "Enabled" : null;
+    var versioning = buckets.versioning(call.bucket());
+    var status = versioning.isOff() ? null : versioning.isEnabled() ? "Enabled" : "Suspended";
     return Response.of(Xml.result("VersioningConfiguration").add("Status", status));
   }
 
-  /// To suspend by the rule would purge the versions that S3 keeps then.
   Response setVersioning(Call call) throws IOException {
     call.path(Role.ADMINISTRATOR);
     buckets.requireAndKeep(call.bucket());
     var wanted = Element.read(call.payload().checksummed(null, _ -> {}), "VersioningConfiguration");
-    if (!wanted.child("Status").text().equals("Enabled")
-        || wanted.text("MfaDelete").orElse("").equals("Enabled")) {
-      throw Code.NOT_IMPLEMENTED.because(
-          "versioning can only be enabled, without MFA; the rule of the bucket's folder says how long versions are kept");
+    if (wanted.text("MfaDelete").orElse("").equals("Enabled")) {
+      throw Code.NOT_IMPLEMENTED.because("MFA delete is not supported");
     }
-    buckets.enableVersioning(call.bucket());
+    var status = wanted.child("Status").text();
+    if (!status.equals("Enabled") && !status.equals("Suspended")) {
+      throw Element.malformed("the Status is Enabled or Suspended");
+    }
+    buckets.setVersioning(call.bucket(), status.equals("Enabled"));
     return Response.empty(200);
   }
 

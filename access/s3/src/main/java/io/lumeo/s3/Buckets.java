@@ -6,10 +6,13 @@ import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileQuery.Scope;
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.S3Properties;
+import io.lumeo.cluster.protocol.Upload;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -97,17 +100,56 @@ final class Buckets {
     if (kept.isEmpty()) {
       throw missing();
     }
+    abortUploads(bucket);
     files.endVersioning(bucket);
+    var switches = files.property(S3Properties.VERSIONING + bucket);
+    if (switches.isPresent()) {
+      files.setProperty(S3Properties.VERSIONING + bucket, switches.get(), null);
+    }
     files.setProperty(S3Properties.BUCKET + bucket, kept.get(), null);
   }
 
-  boolean isVersioned(String bucket) throws IOException {
+  Versioning versioning(String bucket) throws IOException {
+    return keepsVersions(bucket)
+        ? versioning(files.property(S3Properties.VERSIONING + bucket))
+        : Versioning.OFF;
+  }
+
+  /// Either way the rule keeps versions from now on; one that does so for a limited time stays as
+  /// it is. If this ends halfway, versions have numbers in place of `null`, and so none is lost.
+  void setVersioning(String bucket, boolean enabled) throws IOException {
+    var stored = files.property(S3Properties.VERSIONING + bucket);
+    var old = keepsVersions(bucket) ? versioning(stored) : Versioning.OFF;
+    if (enabled ? old.isEnabled() : old.isSuspended()) {
+      return;
+    }
+    var changed = old.switchedAfter(files.enableVersioning(bucket), enabled);
+    try {
+      files.setProperty(S3Properties.VERSIONING + bucket, stored.orElse(null), changed.text());
+    } catch (ClusterException e) {
+      throw e.code() == ClusterException.Code.STALE
+          ? Code.OPERATION_ABORTED.because("another request has set the versioning; try again")
+          : e;
+    }
+  }
+
+  private static Versioning versioning(Optional<String> stored) {
+    return stored.map(Versioning::parse).orElse(Versioning.ALWAYS);
+  }
+
+  private boolean keepsVersions(String bucket) throws IOException {
     return FolderRule.of(bucket + "/", files.rules()).keepVersions().isPositive();
   }
 
-  /// A rule that keeps versions for a limited time stays as it is.
-  void enableVersioning(String bucket) throws IOException {
-    files.enableVersioning(bucket);
+  /// Else they would hold space for a week, and turn up in the next bucket of that name.
+  private void abortUploads(String bucket) throws IOException {
+    List<Upload> page;
+    do {
+      page = files.uploads(bucket + "/", "", 0, FileQuery.MAX_LIMIT);
+      for (var upload : page) {
+        files.abortUpload(upload.id());
+      }
+    } while (page.size() == FileQuery.MAX_LIMIT);
   }
 
   private boolean isKept(String bucket) throws IOException {
@@ -121,7 +163,7 @@ final class Buckets {
   }
 
   private boolean hasFiles(String bucket) throws IOException {
-    var scope = isVersioned(bucket) ? Scope.VERSIONS : Scope.CURRENT;
+    var scope = keepsVersions(bucket) ? Scope.VERSIONS : Scope.CURRENT;
     return !files.list(new FileQuery(scope, bucket + "/", "", "", 0, 1)).files().isEmpty();
   }
 

@@ -1,8 +1,10 @@
 package io.lumeo.s3;
 
+import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.s3.S3Exception.Code;
+import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
@@ -20,18 +22,29 @@ record Conditions(Request request, String prefix) {
     return etag.strip().replace("\"", "");
   }
 
-  /// What must hold at the instant at which a request changes its object.
-  static Precondition ofWrite(Request request) throws S3Exception {
-    var match = request.header("if-match");
+  /// What must hold at the instant at which a request changes its object. A condition that the
+  /// masters cannot judge is judged here, and then the object must stay as it was found.
+  static Precondition ofWrite(Request request, FileStore files, String path) throws IOException {
+    var match = request.header("if-match").map(Conditions::unquoted);
     var noneMatch = request.header("if-none-match").map(Conditions::unquoted);
-    if (noneMatch.isPresent() && (match.isPresent() || !noneMatch.get().equals("*"))) {
-      throw Code.NOT_IMPLEMENTED.because("a write takes If-Match, or 'If-None-Match: *'");
+    if (match.isEmpty() && noneMatch.isEmpty()) {
+      return Precondition.NONE;
+    } else if (match.isEmpty() && noneMatch.get().equals("*")) {
+      return new Precondition.Absent();
     }
-    return noneMatch.isPresent()
-        ? new Precondition.Absent()
-        : match
-            .<Precondition>map(etag -> new Precondition.HasEtag(unquoted(etag)))
-            .orElse(Precondition.NONE);
+    var found = files.head(path).filter(file -> !file.deleteMarker());
+    if (found.isEmpty()) {
+      if (match.isPresent()) {
+        throw Code.NO_SUCH_KEY.because("there is no such object");
+      }
+      return new Precondition.Absent();
+    }
+    var conditions = new Conditions(request, "");
+    if (!conditions.names("if-match", found.get()).orElse(true)
+        || conditions.names("if-none-match", found.get()).orElse(false)) {
+      throw failed();
+    }
+    return new Precondition.HasEtag(found.get().etag());
   }
 
   /// Refuses an object that is not the one that the client has in mind.
@@ -75,7 +88,7 @@ record Conditions(Request request, String prefix) {
     return request.header(prefix + header).flatMap(HttpDate::parse);
   }
 
-  private static Instant modified(FileVersion file) {
+  static Instant modified(FileVersion file) {
     return file.modifiedAt().truncatedTo(ChronoUnit.SECONDS);
   }
 }

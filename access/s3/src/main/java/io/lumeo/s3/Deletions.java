@@ -7,11 +7,13 @@ import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Deletes objects and versions. Only an administrator removes a version, so an operator's key that
-/// is stolen cannot destroy what a versioned bucket has.
+/// is stolen cannot destroy what a bucket has while its versioning is enabled.
 final class Deletions {
   private static final int MAX_OBJECTS = 1000;
 
@@ -21,8 +23,31 @@ final class Deletions {
 
   /// What is to be deleted.
   ///
-  /// @param etag that it must have
-  private record Target(String key, @Nullable String version, @Nullable String etag) {}
+  /// @param etag that it must have; likewise the size, and the time to the second
+  private record Target(
+      String key,
+      @Nullable String version,
+      @Nullable String etag,
+      @Nullable String sizeBytes,
+      @Nullable String modifiedAt) {
+    boolean hasConditions() {
+      return sizeBytes != null || modifiedAt != null || !isAnyEtag();
+    }
+
+    void requireMatch(FileVersion file) throws S3Exception {
+      var modified = Optional.of(Conditions.modified(file));
+      if ((hasConditions() && file.deleteMarker())
+          || (etag != null && !isAnyEtag() && !Conditions.unquoted(etag).equals(file.etag()))
+          || (sizeBytes != null && !sizeBytes.equals(Long.toString(file.sizeBytes())))
+          || (modifiedAt != null && !HttpDate.parse(modifiedAt).equals(modified))) {
+        throw Conditions.failed();
+      }
+    }
+
+    private boolean isAnyEtag() {
+      return etag == null || Conditions.unquoted(etag).equals("*");
+    }
+  }
 
   Deletions(FileStore files, Buckets buckets, Versions versions) {
     this.files = files;
@@ -33,27 +58,29 @@ final class Deletions {
   Response one(Call call) throws IOException {
     var request = call.request();
     var target =
-        new Target(call.key(), request.query().get("versionId"), request.headers().get("if-match"));
+        new Target(
+            call.key(),
+            request.query().get("versionId"),
+            request.headers().get("if-match"),
+            request.headers().get("x-amz-if-match-size"),
+            request.headers().get("x-amz-if-match-last-modified-time"));
     var response = Response.empty(204);
-    return delete(call, target, begin(call))
+    var versioning = begin(call);
+    return delete(call, target, versioning)
         .map(file ->
             response
-                .with(Versions.HEADER, Long.toString(file.id()))
-                .with(Versions.MARKER_HEADER, Boolean.toString(file.deleteMarker())))
+                .with(Versions.HEADER, versioning.idOf(file))
+                .with(file.deleteMarker() ? Map.of(Versions.MARKER_HEADER, "true") : Map.of()))
         .orElse(response);
   }
 
   /// A failure of the cluster ends the request; to repeat it does no harm.
   Response many(Call call) throws IOException {
-    boolean versioned = begin(call);
+    var versioning = begin(call);
     var list = Element.read(call.payload().checksummed(null, _ -> {}), "Delete");
     var objects = list.all("Object");
     if (objects.isEmpty() || objects.size() > MAX_OBJECTS) {
       throw Element.malformed("it must name 1 to %d objects".formatted(MAX_OBJECTS));
-    }
-    if (objects.stream()
-        .anyMatch(it -> it.text("Size").or(() -> it.text("LastModifiedTime")).isPresent())) {
-      throw Code.NOT_IMPLEMENTED.because("the only condition of a deletion is the ETag");
     }
     boolean quiet = list.text("Quiet").orElse("").equals("true");
     var result = Xml.result("DeleteResult");
@@ -62,12 +89,14 @@ final class Deletions {
           new Target(
               object.text("Key").orElse(""),
               object.text("VersionId").orElse(null),
-              object.text("ETag").orElse(null));
+              object.text("ETag").orElse(null),
+              object.text("Size").orElse(null),
+              object.text("LastModifiedTime").orElse(null));
       try {
-        var marker = delete(call, target, versioned).filter(FileVersion::deleteMarker);
+        var marker = delete(call, target, versioning).filter(FileVersion::deleteMarker);
         var deleted = entry("Deleted", target);
-        marker.ifPresent(
-            it -> deleted.add("DeleteMarker", true).add("DeleteMarkerVersionId", it.id()));
+        marker.ifPresent(it ->
+            deleted.add("DeleteMarker", true).add("DeleteMarkerVersionId", versioning.idOf(it)));
         if (!quiet) {
           result.add(deleted);
         }
@@ -79,32 +108,42 @@ final class Deletions {
     return Response.of(result);
   }
 
-  /// Whether the bucket is versioned.
-  private boolean begin(Call call) throws IOException {
+  private Versioning begin(Call call) throws IOException {
     call.requireTouches(Role.OPERATOR);
     buckets.requireAndKeep(call.bucket());
-    return buckets.isVersioned(call.bucket());
+    return buckets.versioning(call.bucket());
   }
 
   /// Gives the version that was removed, or the delete marker that was made.
-  private Optional<FileVersion> delete(Call call, Target target, boolean versioned)
+  private Optional<FileVersion> delete(Call call, Target target, Versioning versioning)
       throws IOException {
     if (target.key().isEmpty()) {
       throw Code.INVALID_ARGUMENT.because("a key is empty");
     }
     var version = target.version();
-    var etag = target.etag() == null ? "*" : Conditions.unquoted(target.etag());
-    if (versioned && version != null) {
-      return purge(call.path(Role.ADMINISTRATOR, call.bucket(), target.key()), version, etag);
+    if (!versioning.isOff() && version != null) {
+      var path = call.path(Role.ADMINISTRATOR, call.bucket(), target.key());
+      return purge(versions.named(versioning, path, version), target);
     }
     var path = call.path(Role.OPERATOR, call.bucket(), target.key());
     if (version != null && !version.equals(Versions.NULL)) {
       throw Code.INVALID_ARGUMENT.because("the bucket is not versioned");
     }
+    var precondition = Precondition.NONE;
+    if (target.hasConditions()) {
+      var found = files.head(path).filter(file -> !(file.deleteMarker() && versioning.isOff()));
+      if (found.isEmpty()) {
+        return Optional.empty();
+      }
+      target.requireMatch(found.get());
+      precondition = new Precondition.HasEtag(found.get().etag());
+    }
     try {
-      return files
-          .delete(path, etag.equals("*") ? Precondition.NONE : new Precondition.HasEtag(etag))
-          .filter(_ -> versioned);
+      var marker = files.delete(path, precondition).filter(_ -> !versioning.isOff());
+      if (marker.isPresent()) {
+        versions.replaceNull(versioning, marker.get());
+      }
+      return marker;
     } catch (ClusterException e) {
       if (e.code() == ClusterException.Code.NOT_FOUND) {
         return Optional.empty(); // it is gone, as was wanted
@@ -113,15 +152,15 @@ final class Deletions {
     }
   }
 
-  private Optional<FileVersion> purge(String path, String version, String etag) throws IOException {
-    var found = versions.numbered(path, version);
-    if (found.isPresent()) {
-      if (!etag.equals("*") && !etag.equals(found.get().etag())) {
-        throw Conditions.failed();
-      }
-      files.purge(found.get().id());
+  /// The oldest first, so that none of them comes to light if this ends halfway.
+  private Optional<FileVersion> purge(List<FileVersion> found, Target target) throws IOException {
+    if (!found.isEmpty()) {
+      target.requireMatch(found.getFirst());
     }
-    return found;
+    for (var file : found.reversed()) {
+      files.purge(file.id());
+    }
+    return found.stream().findFirst();
   }
 
   private static Xml entry(String element, Target target) {

@@ -11,6 +11,7 @@ import io.helidon.webserver.http.ServerResponse;
 import io.helidon.webserver.http1.Http1ConnectionListener;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.http.ConnectionLimits;
 import io.lumeo.http.Exchange;
 import io.lumeo.s3.S3Exception.Code;
@@ -36,10 +37,12 @@ final class HttpAdapter implements Http1ConnectionListener {
   private final AccessKeys keys;
   private final Router router;
   private final ConnectionLimits connections;
+  private final RequestLog log;
   private final Admission admission =
       new Admission(32, 24, Duration.ofSeconds(30), System::nanoTime);
 
-  HttpAdapter(FileStore files, InstantSource clock, ConnectionLimits connections) {
+  HttpAdapter(FileStore files, InstantSource clock, ConnectionLimits connections, RequestLog log) {
+    this.log = log;
     this.clock = clock;
     this.keys = new AccessKeys(files, clock);
     this.router = new Router(files, clock);
@@ -57,7 +60,15 @@ final class HttpAdapter implements Http1ConnectionListener {
         new ConnectionLimits.Ends(received.localPeer().address(), received.remotePeer().address());
     try (var exchange = new Exchange(connections, ends)) {
       var body = new ReceivedBody(received, CONNECTION.get(), exchange);
-      var answer = answerOrRefusal(id, received, body, exchange);
+      var prologue = received.prologue();
+      var logged =
+          new LoggedRequest(
+              id,
+              received.remotePeer().host(),
+              prologue.method().text(),
+              prologue.uriPath().rawPath());
+      var answer = answerOrRefusal(id, received, body, exchange, logged);
+      log.add(logged.answered(answer));
       boolean goesOn =
           Request.hasOneEnd(headersOf(received))
               && body.finish()
@@ -66,7 +77,7 @@ final class HttpAdapter implements Http1ConnectionListener {
         sent.header(HeaderValues.CONNECTION_CLOSE);
       }
       sent.header("x-amz-request-id", id);
-      send(answer, received.prologue().method().text().equals("HEAD"), sent, exchange);
+      send(answer, prologue.method().text().equals("HEAD"), sent, exchange);
       if (!goesOn) {
         // The web server says so, and then waits for the next request all the same.
         throw new CloseConnectionException("this was the last answer");
@@ -81,11 +92,16 @@ final class HttpAdapter implements Http1ConnectionListener {
   }
 
   private Response answerOrRefusal(
-      String id, ServerRequest received, InputStream body, Exchange exchange) {
+      String id,
+      ServerRequest received,
+      InputStream body,
+      Exchange exchange,
+      LoggedRequest logged) {
     try {
-      return answer(request(received, body), exchange);
+      return answer(request(received, body), exchange, logged);
     } catch (IOException | RuntimeException e) {
       var refusal = S3Exception.of(e);
+      logged.refused(refusal);
       var what =
           "S3 request %s, %s %s: %s"
               .formatted(
@@ -98,7 +114,10 @@ final class HttpAdapter implements Http1ConnectionListener {
     }
   }
 
-  private Response answer(Request signed, Exchange exchange) throws IOException {
+  private Response answer(Request signed, Exchange exchange, LoggedRequest logged)
+      throws IOException {
+    var request = signed.hoisted();
+    logged.understood(request);
     var signature = Signature.of(signed, clock.instant());
     var issued =
         keys.valid(signature.keyId())
@@ -106,11 +125,11 @@ final class HttpAdapter implements Http1ConnectionListener {
                 Code.INVALID_ACCESS_KEY_ID.because(
                     "the access key is unknown, revoked or expired, or suspended since a restore"));
     var chain = signature.verify(issued.secret());
+    logged.signedBy(issued.key());
     exchange.authenticated("key " + signature.keyId());
     var pace = new Pace(System::nanoTime);
     exchange.watch(pace);
     exchange.onClose(admission.enter(signature.keyId(), pace, exchange::disconnect));
-    var request = signed.hoisted();
     var names = request.path().substring(1).split("/", 2);
     var key = names.length == 2 ? names[1] : "";
     return router.answer(

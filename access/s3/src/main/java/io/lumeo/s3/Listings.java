@@ -68,7 +68,8 @@ final class Listings {
   Response versions(Call call) throws IOException {
     var marker = call.request().parameter("key-marker").orElse("");
     var version = call.request().parameter("version-id-marker").orElse("");
-    boolean versioned = buckets.isVersioned(call.bucket());
+    var versioning = buckets.versioning(call.bucket());
+    boolean versioned = !versioning.isOff();
     long after = version.isEmpty() || version.equals(Versions.NULL) ? 0 : Versions.id(version);
     var scope = versioned ? Scope.VERSIONS : Scope.CURRENT;
     var list = begin(call, "ListVersionsResult", scope, marker, versioned ? after : 0);
@@ -88,7 +89,7 @@ final class Listings {
       list.result()
           .add(
               entry(call, list, file.deleteMarker() ? "DeleteMarker" : "Version", file)
-                  .add("VersionId", versioned ? file.id() : Versions.NULL)
+                  .add("VersionId", versioning.idOf(file))
                   .add("IsLatest", file.latest())
                   .add(BucketOperations.owner("Owner")));
     }

@@ -27,7 +27,7 @@ final class Metadata {
 
   private static final String USER = "x-amz-meta-";
 
-  /// Leaves room in a file's metadata for a checksum.
+  /// Leaves room in a file's metadata for a checksum and the sizes of parts.
   private static final int MAX_BYTES = 7 << 10;
 
   private static final Pattern PRINTABLE = Pattern.compile("[\t -~]*");

@@ -8,6 +8,7 @@ import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -26,7 +27,7 @@ final class ObjectOperations {
   Response put(Call call) throws IOException {
     var path = call.path(Role.OPERATOR);
     var metadata = new HashMap<>(Metadata.of(call.request()));
-    var precondition = Conditions.ofWrite(call.request());
+    var precondition = Conditions.ofWrite(call.request(), files, path);
     var body =
         call.payload().checksummed(null, sum -> metadata.put(sum.algorithm().header(), sum.text()));
     body.requireFramed();
@@ -35,7 +36,7 @@ final class ObjectOperations {
     return Response.empty(200)
         .with("etag", Conditions.quoted(file.etag()))
         .with(checksum(file))
-        .with(versions.header(Versions.HEADER, file));
+        .with(versions.written(file));
   }
 
   /// `GET` and `HEAD`.
@@ -50,13 +51,12 @@ final class ObjectOperations {
     if (conditions.isNotModified(file)) {
       return Response.empty(304).with(headers);
     }
-    if (request.count("partNumber", 1) != 1) {
-      throw Code.INVALID_PART.because("a stored object is one part; ask for a range");
+    var range = Optional.<ByteRange>empty();
+    if (request.parameter("partNumber").isPresent()) {
+      range = part(request, file, headers);
+    } else if (conditions.allowsRange(file)) {
+      range = ByteRange.requested(request.header("range").orElse(""), file.sizeBytes());
     }
-    var range =
-        conditions.allowsRange(file)
-            ? ByteRange.requested(request.header("range").orElse(""), file.sizeBytes())
-            : Optional.<ByteRange>empty();
     if (range.isPresent()) {
       headers.put("content-range", range.get().within(file.sizeBytes()));
     } else if (request.header("x-amz-checksum-mode").orElse("").equals("ENABLED")) {
@@ -68,6 +68,21 @@ final class ObjectOperations {
             ? InputStream.nullInputStream()
             : begun(files.read(file, wanted.offset(), wanted.lengthBytes()));
     return new Response(range.isPresent() ? 206 : 200, headers, wanted.lengthBytes(), body);
+  }
+
+  /// The bytes of the part that is asked for; none if it is empty and all that there is.
+  private static Optional<ByteRange> part(
+      Request request, FileVersion file, Map<String, String> headers) throws S3Exception {
+    if (request.header("range").isPresent()) {
+      throw Code.INVALID_REQUEST.because("ask for a range or for a part, not for both");
+    }
+    var sizes = PartSizes.of(file);
+    sizes.ifPresent(it -> headers.put("x-amz-mp-parts-count", Integer.toString(it.bytes().size())));
+    var range =
+        sizes
+            .orElse(new PartSizes(List.of(file.sizeBytes())))
+            .range(request.count("partNumber", 1));
+    return Optional.of(range).filter(_ -> file.sizeBytes() > 0);
   }
 
   /// Fetches the first bytes now, so that a file which cannot be read gets an error in place of a
@@ -104,18 +119,19 @@ final class ObjectOperations {
     if (metadata != null) {
       Checksum.Value.in(source.metadata())
           .ifPresent(sum -> metadata.put(sum.algorithm().header(), sum.text()));
+      PartSizes.of(source).ifPresent(sizes -> metadata.putAll(sizes.fields()));
     } else if (source.path().equals(path)
         && !request.header(Versions.COPY_SOURCE).orElse("").contains("?")) {
       throw Code.INVALID_REQUEST.because("a copy of an object to itself must replace its metadata");
     }
     buckets.requireAndKeep(call.bucket());
-    var file = files.copy(source.id(), path, metadata, Conditions.ofWrite(request));
+    var file = files.copy(source.id(), path, metadata, Conditions.ofWrite(request, files, path));
     var result =
         Xml.result("CopyObjectResult")
             .add("LastModified", file.modifiedAt())
             .add("ETag", Conditions.quoted(file.etag()));
     return Response.of(result)
-        .with(versions.header(Versions.HEADER, file))
+        .with(versions.written(file))
         .with(versions.header("x-amz-copy-source-version-id", source));
   }
 

@@ -23,7 +23,9 @@ record PartList(List<Named> named) {
         throw Element.malformed("a PartNumber is no number");
       }
       int number = Integer.parseInt(digits);
-      if (!named.isEmpty() && number <= named.getLast().number()) {
+      if (!named.isEmpty() && number == named.getLast().number()) {
+        named.removeLast(); // a client that has sent a part again may name both
+      } else if (!named.isEmpty() && number < named.getLast().number()) {
         throw Code.INVALID_PART_ORDER.because("the numbers of the parts must ascend");
       }
       var checksum =

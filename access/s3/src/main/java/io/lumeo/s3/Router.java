@@ -23,7 +23,7 @@ final class Router {
   private static final Pattern UNSUPPORTED_HEADER =
       Pattern.compile(
           "x-amz-((copy-source-)?server-side-encryption.*|object-lock-.*|grant-.*|tagging"
-              + "|website-redirect-location|write-offset-bytes|if-match-.*|rename-source"
+              + "|website-redirect-location|write-offset-bytes|rename-source"
               + "|checksum-xxhash.*|(source-)?expected-bucket-owner)");
 
   /// Headers that are accepted with the values that ask for what is so anyway.
@@ -100,7 +100,8 @@ final class Router {
     };
   }
 
-  private static String operation(Request request) {
+  /// The method, and the parameters that choose an operation, as `PUT ?versioning`.
+  static String operation(Request request) {
     return request.query().keySet().stream()
         .filter(name -> !ARGUMENT.matcher(name).matches())
         .sorted()

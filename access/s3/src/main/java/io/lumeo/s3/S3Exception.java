@@ -41,6 +41,7 @@ final class S3Exception extends IOException {
     NO_SUCH_UPLOAD(404, "NoSuchUpload"),
     NO_SUCH_VERSION(404, "NoSuchVersion"),
     NOT_IMPLEMENTED(501, "NotImplemented"),
+    OPERATION_ABORTED(409, "OperationAborted"),
     PRECONDITION_FAILED(412, "PreconditionFailed"),
     REQUEST_TIME_TOO_SKEWED(403, "RequestTimeTooSkewed"),
     SERVICE_UNAVAILABLE(503, "ServiceUnavailable"),

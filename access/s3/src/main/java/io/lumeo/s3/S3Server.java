@@ -4,6 +4,7 @@ import io.helidon.webserver.WebServer;
 import io.helidon.webserver.http1.Http1Config;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.http.CertificateWatch;
 import io.lumeo.http.Certificates;
 import io.lumeo.http.ConnectionLimits;
@@ -31,9 +32,13 @@ public final class S3Server implements AutoCloseable {
   private final WebServer server;
   private final @Nullable CertificateWatch watch;
 
-  private S3Server(InetSocketAddress address, @Nullable Certificates certificates, FileStore files)
+  private S3Server(
+      InetSocketAddress address,
+      @Nullable Certificates certificates,
+      FileStore files,
+      RequestLog log)
       throws IOException {
-    var adapter = new HttpAdapter(files, InstantSource.system(), connections);
+    var adapter = new HttpAdapter(files, InstantSource.system(), connections, log);
     // Paths and headers are the client's data here, and are checked as that: the web server would
     // refuse an object that has a Content-Encoding.
     var http =
@@ -64,11 +69,15 @@ public final class S3Server implements AutoCloseable {
   ///
   /// @param certificates null for plain HTTP
   /// @param files is not closed with the server
+  /// @param log is told of each request
   /// @throws StorageException.Busy if it cannot listen there
   public static S3Server start(
-      InetSocketAddress address, @Nullable Certificates certificates, FileStore files)
+      InetSocketAddress address,
+      @Nullable Certificates certificates,
+      FileStore files,
+      RequestLog log)
       throws IOException {
-    var s3 = new S3Server(address, certificates, files);
+    var s3 = new S3Server(address, certificates, files, log);
     if (!s3.server.start().isRunning()) {
       s3.close();
       throw new StorageException.Busy(

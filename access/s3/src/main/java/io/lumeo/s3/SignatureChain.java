@@ -2,13 +2,10 @@ package io.lumeo.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.storage.SigningKey;
 import io.lumeo.s3.S3Exception.Code;
-import java.security.GeneralSecurityException;
+import io.lumeo.storage.SigningKey;
 import java.security.MessageDigest;
 import java.util.HexFormat;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /// The signatures of a request, of the chunks of its body and of its trailer. Each covers the one
 /// before, so no chunk can be dropped, repeated or moved.

@@ -97,7 +97,7 @@ final class Uploads {
     Checksum.Value.in(file.metadata())
         .ifPresent(sum ->
             result.add(sum.algorithm().element(), sum.text()).add("ChecksumType", sum.type()));
-    return Response.of(result).with(versions.header(Versions.HEADER, file));
+    return Response.of(result).with(versions.written(file));
   }
 
   Response abort(Call call) throws IOException {
@@ -182,8 +182,11 @@ final class Uploads {
       throw Code.BAD_DIGEST.because(
           "the parts do not match the checksum, or its algorithm was not named when the upload began");
     }
-    var more = sum.map(it -> Map.of(it.algorithm().header(), it.text())).orElse(Map.of());
-    return files.completeUpload(upload.id(), parts, more, Conditions.ofWrite(call.request()));
+    var more =
+        new HashMap<>(new PartSizes(parts.stream().map(Upload.Part::sizeBytes).toList()).fields());
+    sum.ifPresent(it -> more.put(it.algorithm().header(), it.text()));
+    var precondition = Conditions.ofWrite(call.request(), files, upload.path());
+    return files.completeUpload(upload.id(), parts, more, precondition);
   }
 
   /// A client that has lost the answer asks again.

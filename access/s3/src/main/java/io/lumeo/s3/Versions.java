@@ -3,15 +3,18 @@ package io.lumeo.s3;
 import io.lumeo.accounts.Role;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the version of an object that a request means. In a versioned bucket its id is the number
-/// that the masters gave it. Elsewhere an object has only the version `null`.
+/// Finds the version of an object that a request means. Its id is the number that the masters gave
+/// it, or `null` if [Versioning] was not enabled then.
 final class Versions {
   static final String NULL = "null";
   static final String HEADER = "x-amz-version-id";
@@ -76,41 +79,82 @@ final class Versions {
     throw Code.SLOW_DOWN.because("the object is replaced faster than it can be read; try again");
   }
 
-  /// A version or delete marker of a versioned bucket. Ids count through the whole cluster, so one
-  /// of another path must not be found.
-  Optional<FileVersion> numbered(String path, String version) throws IOException {
-    return version.equals(NULL)
-        ? Optional.empty()
-        : files.version(id(version)).filter(file -> file.path().equals(path));
+  /// The versions and delete markers that have this id, the newest first. Numbers count through the
+  /// whole cluster, so one of another path must not be found. Several are `null` if the trash had
+  /// some, or others than S3 wrote while versioning was suspended.
+  List<FileVersion> named(Versioning versioning, String path, String version) throws IOException {
+    if (!version.equals(NULL)) {
+      return files.version(id(version)).filter(it -> it.path().equals(path)).stream().toList();
+    }
+    var found = new ArrayList<FileVersion>();
+    for (var query = FileQuery.of(FileQuery.Scope.VERSIONS, path, ""); query != null; ) {
+      var page = files.list(query);
+      page.files().stream()
+          .filter(file -> file.path().equals(path) && versioning.isNull(file))
+          .forEach(found::add);
+      var next = page.next();
+      query = next != null && next.after().equals(path) ? next : null;
+    }
+    return found;
   }
 
-  /// The header that names a file's version, if its bucket is versioned.
+  /// Ends a write, and gives the header that names the new version.
+  Map<String, String> written(FileVersion file) throws IOException {
+    var versioning = versioningOf(file);
+    replaceNull(versioning, file);
+    return header(HEADER, versioning, file);
+  }
+
+  /// While versioning is suspended, a new version or delete marker takes the place of `null`.
+  void replaceNull(Versioning versioning, FileVersion file) throws IOException {
+    if (versioning.isSuspended() && versioning.isNull(file)) {
+      for (var old : named(versioning, file.path(), NULL)) {
+        if (old.id() < file.id()) {
+          files.purge(old.id());
+        }
+      }
+    }
+  }
+
+  /// The header that names a file's version, if that has a number.
   Map<String, String> header(String name, FileVersion file) throws IOException {
-    return buckets.isVersioned(file.path().substring(0, file.path().indexOf('/')))
-        ? Map.of(name, Long.toString(file.id()))
-        : Map.of();
+    return header(name, versioningOf(file), file);
+  }
+
+  private static Map<String, String> header(String name, Versioning versioning, FileVersion file) {
+    return versioning.isNull(file) ? Map.of() : Map.of(name, versioning.idOf(file));
+  }
+
+  private Versioning versioningOf(FileVersion file) throws IOException {
+    return buckets.versioning(file.path().substring(0, file.path().indexOf('/')));
   }
 
   private FileVersion existing(String bucket, String path, @Nullable String version)
       throws IOException {
-    Optional<FileVersion> found;
-    if (version != null && buckets.isVersioned(bucket)) {
-      found = numbered(path, version);
-    } else {
-      found = version == null || version.equals(NULL) ? files.head(path) : Optional.empty();
-    }
+    var found =
+        version == null ? files.head(path) : find(buckets.versioning(bucket), path, version);
     if (found.isPresent() && !found.get().deleteMarker()) {
       return found.get();
     }
     buckets.require(bucket);
-    if (found.isPresent() && buckets.isVersioned(bucket)) {
+    var versioning = buckets.versioning(bucket);
+    if (found.isPresent() && !versioning.isOff()) {
       throw new S3Exception(
           version == null ? Code.NO_SUCH_KEY : Code.METHOD_NOT_ALLOWED,
           "this version of the object is a delete marker",
-          Map.of(MARKER_HEADER, "true", HEADER, Long.toString(found.get().id())));
+          Map.of(MARKER_HEADER, "true", HEADER, versioning.idOf(found.get())));
     }
     throw version == null
-        ? Code.NO_SUCH_KEY.because("there is no such object")
+        ? new S3Exception(
+            Code.NO_SUCH_KEY, "there is no such object", Map.of(MARKER_HEADER, "false"))
         : Code.NO_SUCH_VERSION.because("the object has no such version");
+  }
+
+  private Optional<FileVersion> find(Versioning versioning, String path, String version)
+      throws IOException {
+    if (versioning.isOff()) {
+      return version.equals(NULL) ? files.head(path) : Optional.empty();
+    }
+    return named(versioning, path, version).stream().findFirst();
   }
 }

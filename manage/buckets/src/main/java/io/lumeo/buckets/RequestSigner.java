@@ -2,23 +2,18 @@ package io.lumeo.buckets;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.storage.SigningKey;
 import io.lumeo.storage.Sha256;
+import io.lumeo.storage.SigningKey;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.security.GeneralSecurityException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.HexFormat;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /// Signs requests to S3 with AWS Signature Version 4, content included. Not a record, whose text
 /// would show the secret.
@@ -59,7 +54,8 @@ final class RequestSigner {
 
     var scope = String.join("/", time.substring(0, 8), region, "s3", "aws4_request");
     var signature =
-        new SigningKey(secret, scope).sign(SigningKey.ALGORITHM, time, scope, Sha256.hex(canonical));
+        new SigningKey(secret, scope)
+            .sign(SigningKey.ALGORITHM, time, scope, Sha256.hex(canonical));
     headers.put(
         "authorization",
         "%s Credential=%s/%s,SignedHeaders=%s,Signature=%s"

@@ -2,16 +2,12 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.IntStream;
-import java.time.InstantSource;
-import java.util.Optional;
-import java.util.List;
-import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.buckets.ObjectStore;
 import io.lumeo.buckets.BucketUrl;
+import io.lumeo.buckets.ObjectStore;
 import io.lumeo.buckets.S3Store;
+import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.server.WholeCommand;
+import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Tool;
 import io.lumeo.thin.PoolFiles;
@@ -20,16 +16,20 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The commands copy snapshots of a real pool to an S3 and back: to a real gateway of ours over TLS,
-/// and to MinIO.
+/// The commands copy snapshots of a real pool to an S3 and back: to a real gateway of ours over
+/// TLS, and to MinIO.
 @Nightly
 @Tag("buckets")
 @Tag("copies")
@@ -106,12 +106,22 @@ class CopiesInABucketTest {
         .with("MINIO_REGION", REGION)
         .with("MINIO_BROWSER", "off")
         .with("MINIO_UPDATE", "off")
-        .start("server", "--address", address, "--certs-dir", folder.resolve("certs"), folder.resolve("minio"));
+        .start(
+            "server",
+            "--address",
+            address,
+            "--certs-dir",
+            folder.resolve("certs"),
+            folder.resolve("minio"));
   }
 
   private static boolean makesBucket(String url, S3Cluster.Key key) {
     return Tool.of(List.of("curl", "-sf", "--noproxy", "*", "-X", "PUT", url))
-            .run("--aws-sigv4", "aws:amz:%s:s3".formatted(REGION), "-u", key.id() + ":" + key.secret())
+            .run(
+                "--aws-sigv4",
+                "aws:amz:%s:s3".formatted(REGION),
+                "-u",
+                key.id() + ":" + key.secret())
             .exit()
         == 0;
   }
@@ -119,7 +129,9 @@ class CopiesInABucketTest {
   private void listMoreThanAPageOfOddNames() throws StorageFailure {
     var store =
         S3Store.open(
-            BucketUrl.parse(URL), name -> Optional.ofNullable(variables.get(name)), InstantSource.system());
+            BucketUrl.parse(URL),
+            name -> Optional.ofNullable(variables.get(name)),
+            InstantSource.system());
     var names = IntStream.rangeClosed(1000, 2000).mapToObj(i -> "a b+c%2F&*~=键/" + i).toList();
     for (var name : names) {
       store.put(name, new byte[1]);

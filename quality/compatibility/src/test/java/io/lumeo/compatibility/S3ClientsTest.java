@@ -88,6 +88,31 @@ class S3ClientsTest {
           .contains("host1")
           .doesNotContain(administrator.secret());
     }
+    requireLogged(administrator);
+  }
+
+  private void requireLogged(S3Cluster.Key administrator) throws IOException {
+    var logs =
+        Map.of(
+            "gateway-1.audit",
+            List.of("key all,s3,DELETE,names,204", "key host1,s3,PUT ?versioning,own,403"),
+            "gateway-1.access",
+            List.of("key reader,s3,GET,shared/host2/k,200", "null,s3,PUT,proved/k,403"),
+            "master-1.audit",
+            List.of(
+                "admin admin,rpc,set-property,s3/key/%s,done".formatted(administrator.id()),
+                "gateway gateway-1,rpc,enable-versioning,own,done"),
+            "master-1.access",
+            List.of(
+                "admin admin,rpc,put,folder/file,done",
+                "gateway gateway-1,rpc,purge,own/k,done",
+                "gateway gateway-1,rpc,complete-upload,parts/k,done",
+                "gateway gateway-1,rpc,put,plain/k,stale"));
+    for (var log : logs.entrySet()) {
+      var text = cluster.log(log.getKey());
+      assertThat(text).doesNotContain(administrator.secret(), "Signature=", "X-Amz-Signature");
+      assertThat(text.replaceAll("\"\\w+\":|\"", "")).contains(log.getValue());
+    }
   }
 
   /// As a restore of the masters does.

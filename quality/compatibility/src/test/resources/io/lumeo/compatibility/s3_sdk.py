@@ -46,8 +46,8 @@ def send(method, url, body=None, headers=None):
         return response.status, response.read()
 
 
-def signed(path, body):
-    request = AWSRequest("PUT", os.environ["HTTP"] + path, data=body)
+def signed(path, body, method="PUT", headers=None):
+    request = AWSRequest(method, os.environ["HTTP"] + path, data=body, headers=headers)
     S3SigV4Auth(boto3.Session().get_credentials(), "s3", "anywhere").add_auth(request)
     return dict(request.headers)
 
@@ -145,10 +145,63 @@ class S3(unittest.TestCase):
         parts = [{name: part[name] for name in ("PartNumber", "ETag", "ChecksumSHA1")}
                  for part in s3.list_parts(**at)["Parts"]]
         sums = hashlib.sha1(first).digest() + hashlib.sha1(b"234").digest()
-        for _ in "first", "repeated":
-            done = s3.complete_multipart_upload(**at, MultipartUpload={"Parts": parts})
+        for named in parts + parts[-1:], parts:
+            done = s3.complete_multipart_upload(**at, MultipartUpload={"Parts": named})
             self.assertEqual(base(hashlib.sha1(sums).digest()) + "-2", done["ChecksumSHA1"])
         self.assertTrue(read("parts", "k") == first + b"234")
+        last = s3.get_object(Bucket="parts", Key="k", PartNumber=2)
+        self.assertEqual((2, b"234"), (last["PartsCount"], last["Body"].read()))
+        self.refused("InvalidPart", s3.get_object, Bucket="parts", Key="k", PartNumber=3)
+
+    def test_what_only_a_newer_sdk_can_ask(self):
+        def ask(method, path, headers=None):
+            return send(method, path, b"", signed(path, b"", method, headers))
+
+        for bucket in "newer-a", "newer-b":
+            s3.create_bucket(Bucket=bucket)
+        page = "/?max-buckets=1&prefix=newer"
+        self.assertIn(b"<ContinuationToken>newer-a<", ask("GET", page)[1])
+        self.assertNotRegex(ask("GET", page + "&continuation-token=newer-a")[1], b"newer-a|Token")
+        for method, header, value, status in (
+                ("PUT", "If-Match", "*", 404), ("PUT", "If-None-Match", "other", 200),
+                ("PUT", "If-None-Match", hashlib.md5().hexdigest(), 412),
+                ("PUT", "If-Match", "*", 200), ("DELETE", "x-amz-if-match-size", "1", 412),
+                ("DELETE", "x-amz-if-match-last-modified-time", "Thu, 01 Jan 2015 00:00:00 GMT", 412),
+                ("DELETE", "x-amz-if-match-size", "0", 204), ("DELETE", "If-Match", "other", 204)):
+            self.assertEqual(status, ask(method, "/newer-a/k", {header: value})[0], (header, value))
+
+    def test_a_bucket_takes_its_uploads_with_it(self):
+        s3.create_bucket(Bucket="brief")
+        s3.create_multipart_upload(Bucket="brief", Key="k")
+        s3.delete_bucket(Bucket="brief")
+        s3.create_bucket(Bucket="brief")
+        self.assertNotIn("Uploads", s3.list_multipart_uploads(Bucket="brief"))
+
+    def test_only_the_null_version_is_replaced_and_only_while_suspended(self):
+        def versioning(status):
+            s3.put_bucket_versioning(Bucket="nulls", VersioningConfiguration={"Status": status})
+            self.assertEqual(status, tls.get_bucket_versioning(Bucket="nulls")["Status"])
+
+        def listed():
+            pages = s3.get_paginator("list_object_versions").paginate(Bucket="nulls", MaxKeys=1)
+            return list(pages.search("[Versions, DeleteMarkers][][].VersionId"))
+
+        s3.create_bucket(Bucket="nulls")
+        at = {"Bucket": "nulls", "Key": "k"}
+        s3.put_object(**at, Body=b"before")
+        s3.put_object(Bucket="nulls", Key="k2")
+        versioning("Enabled")
+        kept = s3.put_object(**at, Body=b"kept")["VersionId"]
+        self.assertEqual(b"before", read("nulls", "k", VersionId="null"))
+        versioning("Suspended")
+        self.assertEqual("null", s3.delete_object(**at)["VersionId"])
+        self.assertNotIn("VersionId", tls.put_object(**at, Body=b"meanwhile"))
+        self.assertEqual(["null", kept, "null"], listed())
+        versioning("Enabled")
+        later = s3.put_object(**at, Body=b"later")["VersionId"]
+        self.assertEqual(b"meanwhile", read("nulls", "k", VersionId="null"))
+        s3.delete_object(**at, VersionId="null")
+        self.assertEqual([later, kept, "null"], listed())
 
     def test_an_operator_cannot_destroy_versions(self):
         operator.create_bucket(Bucket="own")

@@ -100,10 +100,8 @@ record FileChanges(FileStore files, Console console, boolean yes) {
     var prefix = options.prefix();
     var rules = files.rules();
     var old = FolderRule.of(prefix, rules);
-    var others = rules.stream().filter(rule -> !rule.prefix().equals(prefix)).toList();
-    var rule = options.remove ? FolderRule.of(prefix, others) : options.applyTo(old);
-    if (rule.keepVersions().compareTo(old.keepVersions()) < 0
-        || rule.keepDeleted().compareTo(old.keepDeleted()) < 0) {
+    var rule = options.remove ? FolderRule.inherited(prefix, rules) : options.applyTo(old);
+    if (rule.keepsLessThan(old)) {
       console.requireConsent(
           yes, "old versions and deleted files in /" + prefix + " will be lost sooner");
     }

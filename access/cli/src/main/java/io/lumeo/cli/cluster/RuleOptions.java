@@ -4,9 +4,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.Size;
 import io.lumeo.cluster.protocol.FolderRule;
-import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.RuleEdit;
 import java.time.Duration;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
@@ -73,32 +72,8 @@ final class RuleOptions extends ClusterOptions {
   }
 
   FolderRule applyTo(FolderRule old) throws StorageException {
-    var redundancy =
-        new Redundancy(
-            Objects.requireNonNullElse(replicas, old.redundancy().replicas()),
-            coding(old.redundancy().coding()));
-    return new FolderRule(
-        prefix(),
-        Objects.requireNonNullElse(keepVersions, old.keepVersions()),
-        Objects.requireNonNullElse(keepTrash, old.keepTrash()),
-        redundancy);
-  }
-
-  private Redundancy.@Nullable Coding coding(Redundancy.@Nullable Coding old)
-      throws StorageException {
-    var shape = coding == null && old != null ? old.data() + "+" + old.parity() : coding;
-    if ((shape == null || shape.equals("none")) && codingAfter == null && codingMinSize == null) {
-      return null;
-    }
-    if (shape == null || !shape.matches("\\d{1,3}\\+\\d{1,3}")) {
-      throw new StorageException.InvalidArgument(
-          "coding needs numbers of data and parity fragments; give them as --coding 6+3");
-    }
-    var rest = Objects.requireNonNullElse(old, new Redundancy.Coding(0, 0, Duration.ZERO, 0));
-    return new Redundancy.Coding(
-        Integer.parseInt(shape.substring(0, shape.indexOf('+'))),
-        Integer.parseInt(shape.substring(shape.indexOf('+') + 1)),
-        Objects.requireNonNullElse(codingAfter, rest.after()),
-        codingMinSize == null ? rest.minFileBytes() : codingMinSize.bytes());
+    var minBytes = codingMinSize == null ? null : codingMinSize.bytes();
+    return new RuleEdit(keepVersions, keepTrash, replicas, coding, codingAfter, minBytes)
+        .applyTo(prefix(), old);
   }
 }

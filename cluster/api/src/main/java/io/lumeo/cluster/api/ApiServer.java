@@ -3,6 +3,7 @@ package io.lumeo.cluster.api;
 import io.lumeo.cluster.network.HttpConnection;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.Service;
 import io.lumeo.storage.Records;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
@@ -34,17 +36,24 @@ public final class ApiServer implements HttpConnection.Server {
   private final Semaphore openRequests = new Semaphore(MAX_OPEN_REQUESTS);
   private final List<Route> routes;
   private final Access access;
+  private final RequestLog log;
   private final Duration patience;
   private final SlowRequests slow = new SlowRequests();
 
   /// Creates one.
   ///
   /// @param trustedAddresses IP addresses whose requests count as an administrator's
-  public ApiServer(Peer node, List<Route> routes, List<String> trustedAddresses) {
-    this(node, routes, trustedAddresses, PATIENCE);
+  /// @param log is told of changes, and of all that is asked about files
+  public ApiServer(Peer node, List<Route> routes, List<String> trustedAddresses, RequestLog log) {
+    this(node, routes, trustedAddresses, log, PATIENCE);
   }
 
-  ApiServer(Peer node, List<Route> routes, List<String> trustedAddresses, Duration patience) {
+  ApiServer(
+      Peer node,
+      List<Route> routes,
+      List<String> trustedAddresses,
+      RequestLog log,
+      Duration patience) {
     var all = new ArrayList<>(routes);
     all.addAll(Profiles.routes());
     all.add(
@@ -67,6 +76,7 @@ public final class ApiServer implements HttpConnection.Server {
     all.sort(Comparator.comparingInt(route -> route.parameters().size()));
     this.routes = List.copyOf(all);
     this.access = new Access(List.copyOf(trustedAddresses));
+    this.log = log;
     this.patience = patience;
   }
 
@@ -95,7 +105,7 @@ public final class ApiServer implements HttpConnection.Server {
     }
     long began = System.nanoTime();
     var id = SlowRequests.newId();
-    var reply = answer(connection.peer(), head, body);
+    var reply = answer(connection.peer(), head, body, id);
     slow.note(() -> id, head.method(), head.path(), began);
     send(connection, reply.withHeader("X-Request-Id", id));
     try (var _ = new Deadline(connection, patience)) {
@@ -114,20 +124,18 @@ public final class ApiServer implements HttpConnection.Server {
     }
   }
 
-  private Reply answer(Peer caller, RequestHead head, InputStream body) {
+  private Reply answer(Peer caller, RequestHead head, InputStream body, String id) {
     var methods = new ArrayList<String>();
     for (var route : routes) {
       var parameters = route.match(head.segments()).orElse(null);
       if (parameters != null && route.method().equals(head.method())) {
         Supplier<Reply> work = () -> handle(route, caller, head, parameters, body);
-        if (access.isAdministrator(caller, head)) {
-          return work.get();
-        }
-        return route.open()
-            ? ifThereIsRoom(work)
-            : Problem.reply(
-                403,
-                "only an administrator may ask this; use HTTPS with an administrator's certificate, or an address in 'api_trusted_addresses'");
+        boolean isAdministrator = access.isAdministrator(caller, head);
+        var reply = isAdministrator ? work.get() : ifOpen(route, work);
+        route
+            .log()
+            .ifPresent(kind -> log.add(entry(kind, caller, isAdministrator, head, reply, id)));
+        return reply;
       } else if (parameters != null) {
         methods.add(route.method());
       }
@@ -138,7 +146,35 @@ public final class ApiServer implements HttpConnection.Server {
             .withHeader("Allow", String.join(", ", methods));
   }
 
-  private Reply ifThereIsRoom(Supplier<Reply> work) {
+  /// Whoever is refused counts as a stranger, since a browser may have lent its certificate.
+  private static RequestLog.Entry entry(
+      RequestLog.Kind kind,
+      Peer caller,
+      boolean isAdministrator,
+      RequestHead head,
+      Reply reply,
+      String id) {
+    var name =
+        (caller.role() == Peer.Role.ANONYMOUS ? "address" : Records.word(caller.role()))
+            + " "
+            + caller.id();
+    var details = new TreeMap<String, Object>(Map.of("id", id));
+    if (isAdministrator) {
+      details.put("query", new TreeMap<>(head.query()));
+    } else {
+      details.put("from", name);
+    }
+    var status = Integer.toString(reply.status());
+    return new RequestLog.Entry(
+        kind, isAdministrator ? name : null, "rest", head.method(), head.path(), status, details);
+  }
+
+  private Reply ifOpen(Route route, Supplier<Reply> work) {
+    if (!route.open()) {
+      return Problem.reply(
+          403,
+          "only an administrator may ask this; use HTTPS with an administrator's certificate, or an address in 'api_trusted_addresses'");
+    }
     if (!openRequests.tryAcquire()) {
       return Problem.reply(503, "too many are asking this node; try again, or as an administrator");
     }
@@ -162,27 +198,14 @@ public final class ApiServer implements HttpConnection.Server {
             400, "'%s' is no parameter here; there are %s".formatted(name, route.query().keySet()));
       }
     }
-    Reply reply;
     try {
-      reply = route.handler().answer(new ApiRequest(caller, head, parameters, body));
+      return route.handler().answer(new ApiRequest(caller, head, parameters, body));
     } catch (IOException failure) {
-      reply = Problem.reply(failure);
+      return Problem.reply(failure);
     } catch (RuntimeException bug) {
       LOG.log(Level.ERROR, "%s %s has failed".formatted(route.method(), route.path()), bug);
-      reply = Problem.reply(500, "the request failed unexpectedly; the node's log says how");
+      return Problem.reply(500, "the request failed unexpectedly; the node's log says how");
     }
-    if (!route.method().equals("GET")) {
-      LOG.log(
-          Level.INFO,
-          "%s %s asked %s %s: %d"
-              .formatted(
-                  Records.word(caller.role()),
-                  caller.id(),
-                  head.method(),
-                  head.path(),
-                  reply.status()));
-    }
-    return reply;
   }
 
   private void send(HttpConnection connection, Reply reply) throws IOException {

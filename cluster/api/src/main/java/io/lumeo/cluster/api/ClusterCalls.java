@@ -5,6 +5,8 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.Network;
 import io.lumeo.cluster.protocol.Request;
@@ -14,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -55,6 +58,12 @@ public final class ClusterCalls {
   /// Asks one node, once.
   public <R extends Record> R node(String address, Request<R> request) throws IOException {
     return await(() -> network.call(address, request, ATTEMPT));
+  }
+
+  /// Makes a change of files once, however often it must be asked for, and gives its id.
+  long change(FileChange change) throws IOException {
+    long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+    return leader(new FileRequest.Change(id, change)).id();
   }
 
   boolean isSelf(String address) {

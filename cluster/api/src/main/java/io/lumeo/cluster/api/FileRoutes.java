@@ -171,9 +171,9 @@ public final class FileRoutes {
   private FileVersion delete(ApiRequest request) throws IOException {
     var file = version(request);
     if (request.number("purge", 0, 1, 0) == 1) {
-      change(new FileChange.Purge(file.id()));
+      calls.change(new FileChange.Purge(file.id()));
     } else if (file.latest() && !file.deleteMarker()) {
-      change(new FileChange.Delete(file.path(), new Precondition.HasEtag(file.etag())));
+      calls.change(new FileChange.Delete(file.path(), new Precondition.HasEtag(file.etag())));
     } else {
       throw new ClusterException(
           Code.STALE,
@@ -184,7 +184,7 @@ public final class FileRoutes {
   }
 
   private FileVersion restore(ApiRequest request) throws IOException {
-    return version(change(new FileChange.Restore(version(request).path())));
+    return version(calls.change(new FileChange.Restore(version(request).path())));
   }
 
   /// The scan makes the datanodes delete the extents of the segments that have gone.
@@ -192,11 +192,6 @@ public final class FileRoutes {
     var totals = calls.leader(new FileRequest.Collect());
     calls.leader(new AdminRequest.Scan());
     return totals;
-  }
-
-  private long change(FileChange change) throws IOException {
-    long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
-    return calls.leader(new FileRequest.Change(id, change)).id();
   }
 
   /// 307 keeps the method and the body.

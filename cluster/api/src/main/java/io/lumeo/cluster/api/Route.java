@@ -1,5 +1,6 @@
 package io.lumeo.cluster.api;
 
+import io.lumeo.cluster.protocol.RequestLog;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -90,6 +91,14 @@ public record Route(
       }
     }
     return pattern.size() == segments.size() ? Optional.of(values) : Optional.empty();
+  }
+
+  /// The log that takes its requests; none for a question that is not about files.
+  Optional<RequestLog.Kind> log() {
+    if (path.startsWith("/api/v1/files") || path.startsWith("/api/v1/uploads")) {
+      return Optional.of(RequestLog.Kind.ACCESS);
+    }
+    return method.equals("GET") ? Optional.empty() : Optional.of(RequestLog.Kind.AUDIT);
   }
 
   List<String> parameters() {

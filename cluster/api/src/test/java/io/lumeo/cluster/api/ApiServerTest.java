@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.lumeo.cluster.network.HttpConnection;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.testing.Timeouts;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -66,8 +67,9 @@ class ApiServerTest {
                   _ -> Reply.stream("text/plain", Reply.UNKNOWN_LENGTH, out -> out.write('x')))
               .forAnybody());
 
+  private final List<RequestLog.Entry> logged = new ArrayList<>();
   private final ApiServer server =
-      new ApiServer(NODE, ROUTES, List.of(TRUSTED.id()), Timeouts.HANG);
+      new ApiServer(NODE, ROUTES, List.of(TRUSTED.id()), logged::add, Timeouts.HANG);
   private final ByteArrayOutputStream sent = new ByteArrayOutputStream();
 
   @Test
@@ -89,6 +91,24 @@ class ApiServerTest {
                 ask(STRANGER, "GET /debug/pprof/heap HTTP/1.1\r\n\r\n"),
                 ask(STRANGER, "GET /api/v1/stats/slow-requests HTTP/1.1\r\n\r\n")))
         .allMatch(reply -> reply.startsWith("HTTP/1.1 403"));
+  }
+
+  @Test
+  void changesAreLoggedWithWhoAskedAndQuestionsAreNot() throws IOException {
+    var put = "PUT /files/a?mode=1 HTTP/1.1\r\nHost: localhost\r\n\r\n";
+    for (var caller : List.of(ADMIN, TRUSTED, STRANGER)) {
+      ask(caller, put);
+      ask(caller, "GET /bytes/open HTTP/1.1\r\n\r\n");
+    }
+
+    assertThat(logged)
+        .map(it -> "%s %s %s %s".formatted(it.who(), it.action(), it.target(), it.result()))
+        .containsExactly(
+            "admin alice PUT /files/a 200",
+            "address 10.0.0.1 PUT /files/a 200",
+            "null PUT /files/a 403");
+    assertThat(logged.getFirst().details().get("query")).isEqualTo(Map.of("mode", "1"));
+    assertThat(logged.getLast().details().get("from")).isEqualTo("address 10.0.0.2");
   }
 
   @Test
@@ -140,7 +160,7 @@ class ApiServerTest {
 
   @Test
   void aClientThatReadsNothingLosesItsConnection() throws IOException {
-    var impatient = new ApiServer(NODE, ROUTES, List.of(), Duration.ofMillis(100));
+    var impatient = new ApiServer(NODE, ROUTES, List.of(), _ -> {}, Duration.ofMillis(100));
     var request = new ByteArrayInputStream("GET /bytes/999999999 HTTP/1.1\r\n\r\n".getBytes(UTF_8));
     try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var _ = new Socket(listener.getInetAddress(), listener.getLocalPort());
@@ -172,7 +192,7 @@ class ApiServerTest {
           return Reply.text("text/plain", "");
         };
     var route = Route.download("GET", "/busy", "Asks again.", "text/plain", nested).forAnybody();
-    busy.set(new ApiServer(NODE, List.of(route), List.of()));
+    busy.set(new ApiServer(NODE, List.of(route), List.of(), _ -> {}));
 
     ask(busy.get(), STRANGER, get);
 
@@ -185,7 +205,8 @@ class ApiServerTest {
   void aRouteCannotHideAnother() {
     var twice = List.of(ROUTES.getFirst(), ROUTES.getFirst());
 
-    assertThatIllegalArgumentException().isThrownBy(() -> new ApiServer(NODE, twice, List.of()));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> new ApiServer(NODE, twice, List.of(), _ -> {}));
   }
 
   @Test

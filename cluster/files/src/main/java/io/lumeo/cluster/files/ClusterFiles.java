@@ -306,8 +306,8 @@ public final class ClusterFiles implements FileStore, Closeable {
   }
 
   @Override
-  public void enableVersioning(String bucket) throws IOException {
-    change(new FileChange.EnableVersioning(bucket));
+  public long enableVersioning(String bucket) throws IOException {
+    return change(new FileChange.EnableVersioning(bucket)).id();
   }
 
   @Override

@@ -123,7 +123,9 @@ public interface FileStore {
   void removeRule(String prefix) throws IOException;
 
   /// As [io.lumeo.cluster.protocol.FileChange.EnableVersioning].
-  void enableVersioning(String bucket) throws IOException;
+  ///
+  /// @return an id above those of all earlier versions, and below those of all later ones
+  long enableVersioning(String bucket) throws IOException;
 
   /// As [io.lumeo.cluster.protocol.FileChange.EndVersioning].
   void endVersioning(String bucket) throws IOException;

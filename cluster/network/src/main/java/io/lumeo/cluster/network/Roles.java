@@ -64,7 +64,8 @@ final class Roles {
           FileRequest.Change(_, FileChange.RemoveRule _) ->
           false;
       case FileRequest.Change(_, FileChange.SetProperty change) ->
-          change.key().startsWith(S3Properties.BUCKET);
+          change.key().startsWith(S3Properties.BUCKET)
+              || change.key().startsWith(S3Properties.VERSIONING);
       case FileRequest.ListProperties page -> page.prefix().startsWith(S3Properties.BUCKET);
       default -> true;
     };

@@ -9,6 +9,7 @@ import io.lumeo.cluster.api.FileRoutes;
 import io.lumeo.cluster.api.NodeRoutes;
 import io.lumeo.cluster.api.RaftRoutes;
 import io.lumeo.cluster.api.Route;
+import io.lumeo.cluster.api.RuleRoutes;
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.network.CertificateAuthority;
@@ -85,9 +86,11 @@ final class MasterWiring implements NodeReport {
         askForAdmission(loop, others, configuration.member(role));
       }
     });
+    var logged =
+        new LoggedChanges(master, raft.state(), () -> log.leadingTerm() > 0, node.requests());
     var service =
         new CertificateService(
-            loop, authority, credentials, master::spendToken, versions.addedTo(master));
+            loop, authority, credentials, master::spendToken, versions.addedTo(logged));
     var calls = new ClusterCalls(loop, network, configuration.endpoint());
     node.listen(
         loop,
@@ -105,6 +108,7 @@ final class MasterWiring implements NodeReport {
     routes.addAll(new NodeRoutes(calls).routes());
     routes.addAll(new ErasureRoutes(calls).routes());
     routes.addAll(new FileRoutes(calls).routes());
+    routes.addAll(new RuleRoutes(calls).routes());
     return routes;
   }
 

@@ -11,6 +11,7 @@ import io.lumeo.cluster.network.TlsServer;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.Service;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.Units;
@@ -18,7 +19,9 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +41,7 @@ public final class Node implements Closeable {
 
   private final Consumer<Throwable> onFatal;
   private final Interceptor interceptor;
+  private final RequestLog requests;
   private final Parts parts;
   private volatile NodeConfiguration configuration;
 
@@ -46,6 +50,8 @@ public final class Node implements Closeable {
     this.interceptor = interceptor;
     this.configuration = configuration;
     this.onFatal = onFatal;
+    this.requests =
+        new RequestFiles(configuration.logFolder(), configuration.id(), InstantSource.system());
     parts = new Parts(configuration.id());
   }
 
@@ -84,6 +90,9 @@ public final class Node implements Closeable {
   private void start() throws IOException {
     configuration.notes().forEach(note -> LOG.log(Level.WARNING, note));
     own(FolderLock.take(configuration.dataFolder()));
+    if (configuration.logFolder() != null) {
+      Files.createDirectories(configuration.logFolder());
+    }
     Ports.requireFree(configuration);
     var credentials = credentials();
     switch (configuration.role()) {
@@ -146,6 +155,10 @@ public final class Node implements Closeable {
     return onFatal;
   }
 
+  RequestLog requests() {
+    return requests;
+  }
+
   /// Closes `part` with the node.
   <T extends AutoCloseable> T own(T part) {
     return parts.own(part);
@@ -184,7 +197,8 @@ public final class Node implements Closeable {
             new StatusPages(configuration.peer(), credentials.clusterUuid(), loop, report)
                 .routes());
     routes.addAll(ofRole);
-    var api = new ApiServer(configuration.peer(), routes, configuration.apiTrustedAddresses());
+    var api =
+        new ApiServer(configuration.peer(), routes, configuration.apiTrustedAddresses(), requests);
     own(
         TlsServer.listen(
             new InetSocketAddress(configuration.listen(), configuration.port()),

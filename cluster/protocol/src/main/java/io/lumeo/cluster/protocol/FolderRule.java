@@ -27,6 +27,17 @@ public record FolderRule(
         .orElse(DEFAULT);
   }
 
+  /// The rule that would hold for a prefix if it had none of its own.
+  public static FolderRule inherited(String prefix, List<FolderRule> rules) {
+    return of(prefix, rules.stream().filter(rule -> !rule.prefix.equals(prefix)).toList());
+  }
+
+  /// Whether versions or deleted files are lost sooner than by the other.
+  public boolean keepsLessThan(FolderRule other) {
+    return keepVersions.compareTo(other.keepVersions) < 0
+        || keepDeleted().compareTo(other.keepDeleted()) < 0;
+  }
+
   /// How long the last version of a deleted file is kept.
   public Duration keepDeleted() {
     return keepTrash.compareTo(keepVersions) > 0 ? keepTrash : keepVersions;

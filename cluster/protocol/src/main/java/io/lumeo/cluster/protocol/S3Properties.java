@@ -6,6 +6,9 @@ public final class S3Properties {
   /// Followed by the name of a bucket.
   public static final String BUCKET = "s3/bucket/";
 
+  /// Followed by the name of a bucket: when its versioning was enabled and suspended.
+  public static final String VERSIONING = "s3/versioning/";
+
   /// Followed by the id of an access key.
   public static final String KEY = "s3/key/";
 

@@ -1,0 +1,62 @@
+package io.lumeo.s3;
+
+import io.lumeo.cluster.protocol.RequestLog;
+import io.lumeo.cluster.protocol.RequestLog.Kind;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Gathers what the log says of a request, as far as it gets. Of its query that is only the
+/// operation and the version: a presigned URL in a log would be a key.
+final class LoggedRequest {
+  /// Bounds what a stranger can have written.
+  private static final int MAX_CHARACTERS = 1100;
+
+  private static final Set<String> CHANGES_OF_BUCKETS = Set.of("PUT", "DELETE");
+
+  private final long beganNanos = System.nanoTime();
+  private final Map<String, Object> details = new LinkedHashMap<>();
+  private Kind kind = Kind.ACCESS;
+  private @Nullable String who;
+  private String action;
+  private String target;
+
+  LoggedRequest(String id, String address, String method, String rawPath) {
+    details.put("id", id);
+    details.put("address", address);
+    action = method;
+    target = rawPath;
+  }
+
+  void understood(Request request) {
+    action = Router.operation(request);
+    target = request.path().substring(1);
+    request.parameter("versionId").ifPresent(it -> details.put("version", cut(it)));
+    request.header(Versions.COPY_SOURCE).ifPresent(it -> details.put("source", cut(it)));
+    if (CHANGES_OF_BUCKETS.contains(request.method()) && target.matches("[^/]+/?")) {
+      kind = Kind.AUDIT;
+    }
+  }
+
+  void signedBy(AccessKey key) {
+    who = "key " + key.name();
+    details.put("keyId", key.id());
+  }
+
+  void refused(S3Exception refusal) {
+    details.put("error", refusal.code().text);
+  }
+
+  /// Before the answer is sent, so that a client has seen nothing that is not logged.
+  RequestLog.Entry answered(Response answer) {
+    details.put("answerBytes", answer.lengthBytes());
+    details.put("ms", (System.nanoTime() - beganNanos) / 1_000_000);
+    var status = Integer.toString(answer.status());
+    return new RequestLog.Entry(kind, who, "s3", cut(action), cut(target), status, details);
+  }
+
+  private static String cut(String text) {
+    return text.length() <= MAX_CHARACTERS ? text : text.substring(0, MAX_CHARACTERS);
+  }
+}

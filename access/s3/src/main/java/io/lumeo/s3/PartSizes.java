@@ -1,0 +1,58 @@
+package io.lumeo.s3;
+
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.s3.S3Exception.Code;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.StringJoiner;
+
+/// The sizes of the parts that an object was made of, for those who read it by `partNumber`. Its
+/// metadata has them as runs: `3*5242880,1*1024`.
+record PartSizes(List<Long> bytes) {
+  static final String KEY = "x-amz-mp-parts";
+
+  /// What is left of a file's metadata beside a client's and a checksum.
+  private static final int MAX_CHARACTERS = 600;
+
+  /// None if the object is one piece. Others than S3 may have written the metadata.
+  static Optional<PartSizes> of(FileVersion file) {
+    var bytes = new ArrayList<Long>();
+    for (var run : file.metadata().getOrDefault(KEY, "").split(",", -1)) {
+      if (!run.matches("\\d{1,5}\\*\\d{1,13}") || bytes.size() > Upload.MAX_PARTS) {
+        return Optional.empty();
+      }
+      var sides = run.split("\\*", 2);
+      bytes.addAll(Collections.nCopies(Integer.parseInt(sides[0]), Long.valueOf(sides[1])));
+    }
+    return Optional.of(new PartSizes(bytes)).filter(it -> it.sum(bytes.size()) == file.sizeBytes());
+  }
+
+  /// What to add to the metadata; nothing if the sizes are too many and too different.
+  Map<String, String> fields() {
+    var text = new StringJoiner(",");
+    int first = 0;
+    for (int next = 1; next <= bytes.size(); next++) {
+      if (next == bytes.size() || !bytes.get(next).equals(bytes.get(first))) {
+        text.add((next - first) + "*" + bytes.get(first));
+        first = next;
+      }
+    }
+    return text.length() <= MAX_CHARACTERS ? Map.of(KEY, text.toString()) : Map.of();
+  }
+
+  /// @param number from 1
+  ByteRange range(int number) throws S3Exception {
+    if (number < 1 || number > bytes.size()) {
+      throw Code.INVALID_PART.because("the object has the parts 1 to " + bytes.size());
+    }
+    return new ByteRange(sum(number - 1), bytes.get(number - 1));
+  }
+
+  private long sum(int parts) {
+    return bytes.stream().limit(parts).mapToLong(Long::longValue).sum();
+  }
+}

@@ -1,0 +1,143 @@
+package io.lumeo.cluster.api;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.RuleEdit;
+import io.lumeo.storage.Units;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The routes of a master that show and change the rules of folders.
+public record RuleRoutes(ClusterCalls calls) {
+  private static final String PATH = "/api/v1/rules";
+  private static final String FOREVER = "forever";
+  private static final String PREFIX = "How paths begin, as logs/; empty for all files. Required.";
+  private static final String CONFIRM = "1 allows that versions or deleted files are lost sooner.";
+
+  /// A [FolderRule], in the words in which it is set.
+  record Rule(
+      String prefix,
+      String keepVersions,
+      String keepTrash,
+      int replicas,
+      String coding,
+      @Nullable String codingAfter,
+      @Nullable Long codingMinBytes) {
+    static Rule of(FolderRule rule) {
+      var coding = rule.redundancy().coding();
+      return new Rule(
+          rule.prefix(),
+          text(rule.keepVersions()),
+          text(rule.keepTrash()),
+          rule.redundancy().replicas(),
+          coding == null ? "none" : coding.data() + "+" + coding.parity(),
+          coding == null ? null : text(coding.after()),
+          coding == null ? null : coding.minFileBytes());
+    }
+  }
+
+  record Rules(List<Rule> rules) {}
+
+  public List<Route> routes() {
+    return List.of(
+        Route.admin(
+            "GET",
+            PATH,
+            "The rules of folders. For a file, that with the longest prefix holds.",
+            Rules.class,
+            _ -> new Rules(rules().stream().map(Rule::of).toList())),
+        Route.admin(
+                "PUT",
+                PATH,
+                "Sets the rule of a folder. What is not given stays as it has held there.",
+                Rule.class,
+                this::set)
+            .withQuery("prefix", PREFIX)
+            .withQuery("keep_versions", "How long a replaced version is kept: 0s, 30d, forever.")
+            .withQuery("keep_trash", "How long a deleted file can be restored.")
+            .withQuery("replicas", "1 to 3.")
+            .withQuery("coding", "Data and parity fragments that replace them, as 6+3; or none.")
+            .withQuery("coding_after", "How long a full segment stays replicated.")
+            .withQuery("coding_min_bytes", "Smaller files stay replicated.")
+            .withQuery("confirm", CONFIRM),
+        Route.admin(
+                "DELETE",
+                PATH,
+                "Removes the rule of a folder, and answers with the one that holds there now.",
+                Rule.class,
+                this::remove)
+            .withQuery("prefix", PREFIX)
+            .withQuery("confirm", CONFIRM));
+  }
+
+  private Rule set(ApiRequest request) throws IOException {
+    var prefix = prefix(request);
+    long replicas = request.number("replicas", 1, 3, -1);
+    long minBytes = request.number("coding_min_bytes", 0, Long.MAX_VALUE, -1);
+    var edit =
+        new RuleEdit(
+            time(request, "keep_versions"),
+            time(request, "keep_trash"),
+            replicas < 0 ? null : (int) replicas,
+            // A plus that was not encoded arrives as a space.
+            request.query("coding").map(it -> it.replace(' ', '+')).orElse(null),
+            time(request, "coding_after"),
+            minBytes < 0 ? null : minBytes);
+    var old = FolderRule.of(prefix, rules());
+    var rule = edit.applyTo(prefix, old);
+    requireConsent(request, old, rule);
+    calls.change(new FileChange.SetRule(rule));
+    return Rule.of(rule);
+  }
+
+  private Rule remove(ApiRequest request) throws IOException {
+    var prefix = prefix(request);
+    var rules = rules();
+    var rule = FolderRule.inherited(prefix, rules);
+    requireConsent(request, FolderRule.of(prefix, rules), rule);
+    calls.change(new FileChange.RemoveRule(prefix));
+    return Rule.of(rule);
+  }
+
+  private List<FolderRule> rules() throws IOException {
+    return calls.leader(new FileRequest.ListRules()).rules();
+  }
+
+  private static void requireConsent(ApiRequest request, FolderRule old, FolderRule rule)
+      throws ClusterException {
+    if (request.number("confirm", 0, 1, 0) == 0 && rule.keepsLessThan(old)) {
+      throw new ClusterException(
+          Code.REFUSED,
+          "old versions and deleted files would be lost sooner; if that is meant, add confirm=1");
+    }
+  }
+
+  private static String prefix(ApiRequest request) throws ClusterException {
+    return request
+        .query("prefix")
+        .map(it -> it.replaceFirst("^/+", ""))
+        .orElseThrow(() ->
+            new ClusterException(Code.INVALID, "name the folder in 'prefix', empty for all files"));
+  }
+
+  private static @Nullable Duration time(ApiRequest request, String name) throws ClusterException {
+    var text = request.query(name).orElse(null);
+    if (text == null) {
+      return null;
+    }
+    if (!text.matches(FOREVER + "|(\\d{1,9}(ms|[smhdw])){1,6}")) {
+      throw new ClusterException(
+          Code.INVALID, "'%s' must be a time, as 0s, 90m, 30d or forever".formatted(name));
+    }
+    return text.equals(FOREVER) ? FolderRule.FOREVER : Units.duration(text);
+  }
+
+  private static String text(Duration time) {
+    return time.equals(FolderRule.FOREVER) ? FOREVER : Units.text(time);
+  }
+}

@@ -1,0 +1,146 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.RequestLog;
+import io.lumeo.cluster.protocol.RequestLog.Kind;
+import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.storage.Records;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+
+/// Stands before a master, and logs each change that it is asked for while it leads, with the
+/// certificate that asked. Commands, mounts, servers and gateways all pass here, so none of them
+/// can leave a change out.
+record LoggedChanges(
+    Service master, MasterStateMachine machine, BooleanSupplier leads, RequestLog log)
+    implements Service {
+  private record Change(Kind kind, String target, Map<String, ?> details) {}
+
+  @Override
+  public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
+    var change = leads.getAsBoolean() ? changeOf(request) : Optional.<Change>empty();
+    var reply = master.handle(from, request);
+    if (change.isEmpty()) {
+      return reply;
+    }
+    var asked = request instanceof FileRequest.Change(_, var ofFiles) ? ofFiles : request;
+    return reply.whenComplete((_, failure) ->
+        log.add(
+            new RequestLog.Entry(
+                change.get().kind(),
+                Records.word(from.role()) + " " + from.id(),
+                "rpc",
+                Records.typeName(asked.getClass()).orElseThrow(),
+                change.get().target(),
+                failure == null ? "done" : Records.word(ClusterException.of(failure).code()),
+                change.get().details())));
+  }
+
+  private Optional<Change> changeOf(Request<?> request) {
+    return switch (request) {
+      case AdminRequest<?> ofAdmin -> changeOf(ofAdmin);
+      case FileRequest.Change(_, var change) -> changeOf(change);
+      case FileRequest.SealForCoding _, FileRequest.Collect _ -> audited("", Map.of());
+      case FileRequest.MendFragment(var pid) -> audited(Long.toString(pid), Map.of());
+      default -> Optional.empty();
+    };
+  }
+
+  private static Optional<Change> changeOf(AdminRequest<?> request) {
+    return switch (request) {
+      case AdminRequest.Submit(_, var change) -> audited("", Map.of("change", change));
+      case AdminRequest.Salvage it ->
+          audited(it.volume(), Map.of("extents", it.pids(), "discard", it.discard()));
+      case AdminRequest.SetSpaceProfile(var replay) -> audited("", Map.of("replay", replay));
+      case AdminRequest.SetMode(var node, var mode) -> audited(node, Map.of("mode", mode));
+      case AdminRequest.RemoveNode(var node) -> audited(node, Map.of());
+      case AdminRequest.Rebalance(var running) -> audited("", Map.of("running", running));
+      case AdminRequest.LimitRepair(var limit) -> audited("", Map.of("bytesPerSecond", limit));
+      case AdminRequest.AddMaster(var member) -> audited(member.node(), Map.of("member", member));
+      case AdminRequest.RemoveMaster(var node) -> audited(node, Map.of());
+      case AdminRequest.Revoke(var peer) -> audited(peer.id(), Map.of("role", peer.role()));
+      case AdminRequest.AddToken it ->
+          audited("", Map.of("role", it.role(), "validFor", it.validFor()));
+      // It changes little, but hands out the secrets of all keys.
+      case AdminRequest.Backup it when it.offset() == 0 -> audited(it.id(), Map.of());
+      case AdminRequest.Restore(var without) when !without.isEmpty() ->
+          audited("", Map.of("without", without));
+      case AdminRequest.Adopt it -> audited(it.found(), Map.of("name", it.name()));
+      case AdminRequest.Discard(var found) -> audited(found, Map.of());
+      case AdminRequest.Backup _,
+          AdminRequest.Explain _,
+          AdminRequest.GetChunk _,
+          AdminRequest.GetVolumes _,
+          AdminRequest.HoldBackup _,
+          AdminRequest.ListChunks _,
+          AdminRequest.ListEnrolled _,
+          AdminRequest.ListExtents _,
+          AdminRequest.ListUnreadable _,
+          AdminRequest.ListVolumes _,
+          AdminRequest.Preview _,
+          AdminRequest.Restore _,
+          AdminRequest.Scan _,
+          AdminRequest.ScrubNode _,
+          AdminRequest.Status _ ->
+          Optional.empty();
+    };
+  }
+
+  private Optional<Change> changeOf(FileChange change) {
+    return switch (change) {
+      case FileChange.SetRule(var rule) -> audited(rule.prefix(), Map.of("rule", rule));
+      case FileChange.RemoveRule(var prefix) -> audited(prefix, Map.of());
+      case FileChange.EnableVersioning(var bucket) -> audited(bucket, Map.of());
+      case FileChange.EndVersioning(var bucket) -> audited(bucket, Map.of());
+      // Never the value, which for an access key holds its secret.
+      case FileChange.SetProperty(var key, var before, var after) ->
+          audited(
+              key, Map.of("is", after == null ? "removed" : before == null ? "new" : "changed"));
+      case FileChange.Put it -> accessed(it.path(), Map.of("etag", it.content().etag()));
+      case FileChange.Copy it -> accessed(it.path(), Map.of("source", it.source()));
+      case FileChange.Delete it -> accessed(it.path(), Map.of());
+      case FileChange.Restore(var path) -> accessed(path, Map.of());
+      case FileChange.BeginUpload it -> accessed(it.path(), Map.of());
+      case FileChange.Purge(var id) -> accessed(pathOfVersion(id), Map.of("version", id));
+      case FileChange.CompleteUpload it ->
+          accessed(pathOfUpload(it.upload()), Map.of("etag", it.etag()));
+      case FileChange.AbortUpload it -> accessed(pathOfUpload(it.upload()), Map.of());
+      case FileChange.Append _,
+          FileChange.CreateSegment _,
+          FileChange.Discard _,
+          FileChange.DropSegment _,
+          FileChange.Expire _,
+          FileChange.MoveSpan _,
+          FileChange.PutPart _,
+          FileChange.SealSegment _ ->
+          Optional.empty();
+    };
+  }
+
+  private String pathOfVersion(long id) {
+    return machine.state().files().version(id).map(FileVersion::path).orElse("");
+  }
+
+  private String pathOfUpload(long id) {
+    var upload = machine.state().files().parts(id, Upload.MAX_PARTS).upload();
+    return upload == null ? "" : upload.path();
+  }
+
+  private static Optional<Change> audited(String target, Map<String, ?> details) {
+    return Optional.of(new Change(Kind.AUDIT, target, details));
+  }
+
+  private static Optional<Change> accessed(String path, Map<String, ?> details) {
+    return Optional.of(new Change(Kind.ACCESS, path, details));
+  }
+}
