@@ -6,6 +6,9 @@
 #   LUMEO_DIR       the folder with an administrator's credentials (default: /var/lib/lumeofs-admin)
 #   BACKUP_DIR      the backups go into its folder data (default: /backup/lumeofs)
 #   RETENTION_DAYS  how long they are kept (default: 30)
+#   S3_URL          if set, s3://BUCKET/PREFIX; a second one is taken into its folder data
+#
+# The file s3.env in LUMEO_DIR, if the caller owns one, is read for S3_URL and the AWS_* variables.
 set -euo pipefail
 export LUMEO_DIR=${LUMEO_DIR:-/var/lib/lumeofs-admin}
 folder=${BACKUP_DIR:-/backup/lumeofs}/data
@@ -15,6 +18,11 @@ if [[ $# -gt 0 || ! $days =~ ^[1-9][0-9]*$ ]]; then
   echo "backup_data.sh takes no arguments, and a RETENTION_DAYS from 1 on; its head has the variables" >&2
   exit 2
 fi
-backup=$(lumeo cluster backup --data "$folder")
-find -H "$folder" -mindepth 1 -maxdepth 1 -name 'data_backup_*' -mmin "+$((days * 24 * 60))" -exec rm -r -- {} +
-echo "$backup"
+if [ -O "$LUMEO_DIR/s3.env" ]; then
+  set -a
+  # shellcheck source=/dev/null
+  . "$LUMEO_DIR/s3.env"
+  set +a
+fi
+lumeo cluster backup --data --keep "${days}d" "$folder"
+[ -z "${S3_URL:-}" ] || lumeo cluster backup --data --keep "${days}d" "${S3_URL%/}/data"

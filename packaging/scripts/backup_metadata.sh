@@ -4,8 +4,10 @@
 #
 #   LUMEO_DIR       the folder with an administrator's credentials (default: /var/lib/lumeofs-admin)
 #   BACKUP_DIR      the archives go into its folder metadata (default: /backup/lumeofs)
-#   RETENTION_DAYS  how long they are kept there (default: 30)
-#   S3_URL          if set, s3://BUCKET/FOLDER to which s3cmd copies the new one
+#   RETENTION_DAYS  how long they are kept (default: 30)
+#   S3_URL          if set, s3://BUCKET/PREFIX; a second one is taken into its folder metadata
+#
+# The file s3.env in LUMEO_DIR, if the caller owns one, is read for S3_URL and the AWS_* variables.
 set -euo pipefail
 export LUMEO_DIR=${LUMEO_DIR:-/var/lib/lumeofs-admin}
 folder=${BACKUP_DIR:-/backup/lumeofs}/metadata
@@ -15,7 +17,11 @@ if [[ $# -gt 0 || ! $days =~ ^[1-9][0-9]*$ ]]; then
   echo "backup_metadata.sh takes no arguments, and a RETENTION_DAYS from 1 on; its head has the variables" >&2
   exit 2
 fi
-archive=$(lumeo cluster backup "$folder")
-[ -z "${S3_URL:-}" ] || s3cmd --quiet put "$archive" "${S3_URL%/}/"
-find -H "$folder" -mindepth 1 -maxdepth 1 -name 'metadata_backup_*.tar.gz' -mmin "+$((days * 24 * 60))" -delete
-echo "$archive"
+if [ -O "$LUMEO_DIR/s3.env" ]; then
+  set -a
+  # shellcheck source=/dev/null
+  . "$LUMEO_DIR/s3.env"
+  set +a
+fi
+lumeo cluster backup --keep "${days}d" "$folder"
+[ -z "${S3_URL:-}" ] || lumeo cluster backup --keep "${days}d" "${S3_URL%/}/metadata"

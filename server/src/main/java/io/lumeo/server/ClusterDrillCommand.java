@@ -5,7 +5,8 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ProgressBar;
-import io.lumeo.cluster.backup.DataBackup;
+import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.cluster.backup.BackupPlace;
 import io.lumeo.cluster.node.Drill;
 import io.lumeo.storage.DurableFiles;
 import java.io.IOException;
@@ -29,13 +30,15 @@ import picocli.CommandLine.Parameters;
           + " first. It is deleted afterwards."
     })
 final class ClusterDrillCommand implements Callable<Integer> {
+  private final ProcessEnvironment environment;
   private final Console console;
   private final StringBuilder text = new StringBuilder();
 
   @Parameters(
       paramLabel = "BACKUP",
-      description = "A backup of the data, or a folder of which the latest is taken.")
-  private Path backup = Path.of("");
+      description =
+          "A backup of the data, or a folder or s3://BUCKET/PREFIX of which the latest is taken.")
+  private String backup = "";
 
   @Option(
       names = "--report",
@@ -50,7 +53,8 @@ final class ClusterDrillCommand implements Callable<Integer> {
           "A folder with room for one replica of everything (default: that of the report).")
   private @Nullable Path scratch;
 
-  ClusterDrillCommand(Console console) {
+  ClusterDrillCommand(ProcessEnvironment environment, Console console) {
+    this.environment = environment;
     this.console = console;
   }
 
@@ -64,9 +68,10 @@ final class ClusterDrillCommand implements Callable<Integer> {
     write(file, "result:  NOT FINISHED\n");
     var folder = scratch != null ? scratch : requireNonNull(file.getParent());
     try (var _ = LogFile.begin(folder);
+        var place = BackupPlace.of(backup, environment.environment());
         var bar = new ProgressBar(console.err(), console.interactive())) {
-      var opened = DataBackup.open(backup);
-      say("backup:  " + opened.folder());
+      var opened = place.data();
+      say("backup:  " + opened.place());
       Drill.run(opened, folder, step -> say(step, bar), bar);
     } catch (IOException e) {
       write(file, "result:  FAILED: %s\n".formatted(e.getMessage()));

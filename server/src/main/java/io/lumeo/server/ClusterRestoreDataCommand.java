@@ -3,7 +3,8 @@ package io.lumeo.server;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ProgressBar;
-import io.lumeo.cluster.backup.DataBackup;
+import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.cluster.backup.BackupPlace;
 import io.lumeo.cluster.node.DatanodeRestore;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.Peer;
@@ -22,12 +23,14 @@ import picocli.CommandLine.Parameters;
           + " is replaced, and it can be repeated after an interruption."
     })
 final class ClusterRestoreDataCommand implements Callable<Integer> {
+  private final ProcessEnvironment environment;
   private final Console console;
 
   @Parameters(
       paramLabel = "BACKUP",
-      description = "A backup of the data, or a folder of which the latest is taken.")
-  private Path backup = Path.of("");
+      description =
+          "A backup of the data, or a folder or s3://BUCKET/PREFIX of which the latest is taken.")
+  private String backup = "";
 
   @Option(
       names = {"-config", "--config"},
@@ -39,7 +42,8 @@ final class ClusterRestoreDataCommand implements Callable<Integer> {
   @Option(names = "--all", description = "Every extent, not only those that this datanode had.")
   private boolean all;
 
-  ClusterRestoreDataCommand(Console console) {
+  ClusterRestoreDataCommand(ProcessEnvironment environment, Console console) {
+    this.environment = environment;
     this.console = console;
   }
 
@@ -47,8 +51,9 @@ final class ClusterRestoreDataCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     var node = NodeConfiguration.read(file, Peer.Role.DATANODE);
     DatanodeRestore.Result result;
-    try (var bar = new ProgressBar(console.err(), console.interactive())) {
-      result = DatanodeRestore.run(DataBackup.open(backup), node, all, bar);
+    try (var place = BackupPlace.of(backup, environment.environment());
+        var bar = new ProgressBar(console.err(), console.interactive())) {
+      result = DatanodeRestore.run(place.data(), node, all, bar);
     }
     console.print(
         "%d replicas are restored to %s from %s, and %d were there; start it\n"

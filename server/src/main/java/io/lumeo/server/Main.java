@@ -108,13 +108,17 @@ public final class Main {
             "Gets the credentials of a further administrator, for a token.",
             () -> new ClusterJoinCommand(console)),
         new Entry(
+            "cluster restore-master",
+            "Unpacks a backup for a stopped master, which begins with it at its next start.",
+            () -> new ClusterRestoreMasterCommand(environment, console)),
+        new Entry(
             "cluster restore-data",
             "Fills the disks of a stopped datanode from a backup of the data.",
-            () -> new ClusterRestoreDataCommand(console)),
+            () -> new ClusterRestoreDataCommand(environment, console)),
         new Entry(
             "cluster drill",
             "Restores a backup into a second cluster, verifies it, and reports the time.",
-            () -> new ClusterDrillCommand(console)),
+            () -> new ClusterDrillCommand(environment, console)),
         new Entry(
             "cluster master",
             "Runs a master, which keeps the cluster's decisions.",

@@ -107,6 +107,7 @@ class LayersTest {
               entry(
                   "cluster.backup",
                   Set.of(
+                      "buckets",
                       "cluster.metadata",
                       "cluster.network",
                       "cluster.protocol",

@@ -6,18 +6,22 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.ProgressBar;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.storage.StorageSystems;
+import io.lumeo.cluster.backup.BackupKind;
+import io.lumeo.cluster.backup.BackupPlace;
 import io.lumeo.cluster.backup.BackupSummary;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Units;
 import io.lumeo.storage.Words;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,19 +36,23 @@ public final class ClusterCommands {
 
   private final StorageSystems systems;
   private final Console console;
+  private final Function<String, Optional<String>> environment;
 
-  private ClusterCommands(StorageSystems systems, Console console) {
+  private ClusterCommands(
+      StorageSystems systems, Console console, Function<String, Optional<String>> environment) {
+    this.environment = environment;
     this.systems = systems;
     this.console = console;
   }
 
   /// The entry of the group, with its administrative commands.
-  public static List<Entry> entries(StorageSystems systems, Console console) {
+  public static List<Entry> entries(
+      StorageSystems systems, Console console, Function<String, Optional<String>> environment) {
     return List.of(
         new Entry(
             "cluster",
             "Run and look after a cluster, whose volumes survive their machines.",
-            () -> new ClusterCommands(systems, console)));
+            () -> new ClusterCommands(systems, console, environment)));
   }
 
   /// The roles that a token can be for.
@@ -400,25 +408,43 @@ public final class ClusterCommands {
   @Command(
       name = "backup",
       description = {
-        "Saves the masters' state of one moment as a tar.gz file in DIR, and prints its path.",
-        "With --data it saves all volumes and files too, as a folder that shares with the one before what has not changed."
+        "Saves the masters' state of one moment as a tar.gz file in PLACE, and prints its path.",
+        "With --data it saves all volumes and files too, as a folder that shares with the one before what has not changed.",
+        "A backup is not encrypted, and has the secrets of the cluster's S3 access keys."
       })
   void backup(
       @Mixin ClusterOptions options,
-      @Parameters(paramLabel = "DIR", description = "The folder of the backups.") Path folder,
-      @Option(names = "--data", description = "The data too.") boolean data)
+      @Parameters(
+              paramLabel = "PLACE",
+              description = "A folder, or s3://BUCKET/PREFIX with the key in the AWS_* variables.")
+          String where,
+      @Option(names = "--data", description = "The data too.") boolean data,
+      @Option(
+              names = "--keep",
+              paramLabel = "TIME",
+              description = "Then delete the backups of this kind there that are older: 30d.")
+          @Nullable Duration keep)
       throws StorageFailure, IOException {
     var cluster = cluster(options);
-    BackupSummary taken;
-    try (var bar = new ProgressBar(console.err(), options.output().isWatched(console))) {
-      taken =
-          cluster.change(
-              "cluster.backup",
-              "cluster",
-              "take a backup into " + folder.toAbsolutePath(),
-              () -> cluster.administration().backUp(folder, data, bar));
+    var kind = data ? BackupKind.DATA : BackupKind.METADATA;
+    try (var place = BackupPlace.of(where, environment)) {
+      var expiry = keep == null ? "" : ", and delete those older than " + Units.text(keep);
+      BackupSummary taken;
+      try (var bar = new ProgressBar(console.err(), options.output().isWatched(console))) {
+        taken =
+            cluster.change(
+                "cluster.backup",
+                "cluster",
+                "take a backup into " + place + expiry,
+                () -> cluster.administration().backUp(place, kind, bar));
+      }
+      printer(options).done(taken.path(), taken);
+      if (keep != null) {
+        try (var bar = new ProgressBar(console.err(), options.output().isWatched(console))) {
+          place.expire(kind, taken.takenAt().minus(keep), bar);
+        }
+      }
     }
-    printer(options).done(taken.path(), taken);
   }
 
   @Command(

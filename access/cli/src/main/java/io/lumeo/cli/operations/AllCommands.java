@@ -37,7 +37,7 @@ public final class AllCommands {
                 new LocalPoolAudit(environment, console),
                 console,
                 environment.variables()),
-            ClusterCommands.entries(session, console),
+            ClusterCommands.entries(session, console, environment.environment()),
             ClientCommands.entries(session, console, stop),
             List.of(UpgradeCommand.entry(session, console, stop), LvmCommands.entry(storage)),
             List.of(AccessKeyCommands.entry(session, console)),

@@ -5,19 +5,13 @@ import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.Records;
-import io.lumeo.storage.Sha256;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
-import java.security.DigestInputStream;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,13 +34,17 @@ public final class DataBackup {
     void accept(int block, byte[] bytes) throws IOException;
   }
 
-  private final Path folder;
+  private final String name;
+  private final String place;
+  private final BackupStore.Contents contents;
   private final Map<String, String> sums = new HashMap<>();
   private final TreeMap<Long, SavedExtent> extents = new TreeMap<>();
 
-  private DataBackup(Path folder) throws IOException {
-    this.folder = folder;
-    for (var line : Files.readAllLines(folder.resolve(SUMS), StandardCharsets.ISO_8859_1)) {
+  DataBackup(BackupStore store, String name) throws IOException {
+    this.name = name;
+    place = store.placeOf(name);
+    contents = store.contents(name);
+    for (var line : new String(bytes(SUMS), StandardCharsets.ISO_8859_1).lines().toList()) {
       var sum = SUM.matcher(line);
       if (!sum.matches()) {
         throw damaged(SUMS);
@@ -54,7 +52,7 @@ public final class DataBackup {
       sums.put(sum.group(2), sum.group(1));
     }
     prove(MANIFEST);
-    var manifest = Json.read(MANIFEST, Files.readAllBytes(folder.resolve(MANIFEST)));
+    var manifest = Json.read(MANIFEST, bytes(MANIFEST));
     for (var extent : Records.listFromTree(manifest, SavedExtent.class)) {
       if (extent.parent() != 0 && !extents.containsKey(extent.parent())) {
         throw damaged(MANIFEST);
@@ -63,30 +61,14 @@ public final class DataBackup {
     }
   }
 
-  /// Opens the backup at `path`, or the latest of those in it.
-  ///
-  /// @throws StorageException.NotFound if there is none
-  /// @throws StorageException.Damaged if its manifest is
-  public static DataBackup open(Path path) throws IOException {
-    if (Files.exists(path.resolve(SUMS))) {
-      return new DataBackup(path);
-    }
-    var all = Files.isDirectory(path) ? BackupNames.ofData(path).latestFirst() : List.<Path>of();
-    if (all.isEmpty()) {
-      throw new StorageException.NotFound(
-          "%s has no backup of the data; take one with 'lumeo cluster backup --data'"
-              .formatted(path));
-    }
-    return new DataBackup(all.getFirst());
-  }
-
-  public Path folder() {
-    return folder;
+  /// Its folder or URL.
+  public String place() {
+    return place;
   }
 
   /// Reads the masters' state.
   public SavedMetadata metadata() throws IOException {
-    return SavedMetadata.read(folder.resolve(SavedMetadata.FOLDER), SavedMetadata.STATE);
+    return SavedMetadata.of(this::bytes, place);
   }
 
   /// Ascending by pid, so a parent comes before its children.
@@ -103,12 +85,13 @@ public final class DataBackup {
   public long sizeBytes() throws IOException {
     long bytes = 0;
     for (var extent : extents.values()) {
-      bytes += Files.size(folder.resolve(extent.file()));
+      bytes += contents.sizeBytes(extent.file());
     }
     return bytes;
   }
 
-  /// Proves the checksums of all extents.
+  /// Proves the checksums of all extents; in a bucket only that they are there, since what is read
+  /// from one is proved then.
   ///
   /// @throws StorageException.Damaged naming the first file that is missing or differs
   public void prove(Progress progress) throws IOException {
@@ -143,16 +126,27 @@ public final class DataBackup {
     return Optional.ofNullable(extents.get(pid));
   }
 
+  String name() {
+    return name;
+  }
+
+  /// The uuid of the cluster that it is of.
+  String cluster() throws IOException {
+    return SavedMetadata.describe(this::bytes, place).cluster();
+  }
+
   /// The checksum of a file, if it is there and has it.
   Optional<String> provenSum(String file) throws IOException {
-    var digest = Sha256.newDigest();
-    try (var in = new DigestInputStream(Files.newInputStream(folder.resolve(file)), digest)) {
-      in.transferTo(OutputStream.nullOutputStream());
+    var sum = sums.get(file);
+    return sum != null && contents.holds(file, sum) ? Optional.of(sum) : Optional.empty();
+  }
+
+  private byte[] bytes(String file) throws IOException {
+    try (var in = contents.open(file)) {
+      return in.readAllBytes();
     } catch (NoSuchFileException _) {
-      return Optional.empty();
+      throw damaged(file);
     }
-    return Optional.of(HexFormat.of().formatHex(digest.digest()))
-        .filter(it -> it.equals(sums.get(file)));
   }
 
   private void prove(String file) throws IOException {
@@ -163,9 +157,9 @@ public final class DataBackup {
 
   private void read(SavedExtent extent, BitSet seen, Blocks blocks) throws IOException {
     var geometry = Geometry.STANDARD;
-    var file = folder.resolve(extent.file());
-    try (var in = new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
-      for (long left = Files.size(file); left > 0; ) {
+    var file = extent.file();
+    try (var in = new DataInputStream(new BufferedInputStream(contents.open(file)))) {
+      for (long left = contents.sizeBytes(file); left > 0; ) {
         int block = in.readInt();
         int length = in.readInt();
         left -= 2L * Integer.BYTES + length;
@@ -187,7 +181,7 @@ public final class DataBackup {
 
   private StorageException damaged(String file) {
     return new StorageException.Damaged(
-        "%s is missing or damaged; use another backup, and take a new one"
-            .formatted(folder.resolve(file)));
+        "%s/%s is missing or damaged; use another backup, and take a new one"
+            .formatted(place, file));
   }
 }

@@ -1,7 +1,6 @@
 package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.network.AdminClient;
@@ -9,7 +8,6 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.Stripe;
-import io.lumeo.storage.DurableFiles;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.Records;
@@ -18,10 +16,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.System.Logger.Level;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -35,19 +30,17 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /// Takes a [DataBackup]: has the masters freeze all volumes at one instant, and copies one replica
-/// of each extent. What the backup before it has already becomes a hard link.
-public final class DataBackupWriter {
+/// of each extent. What the backup before it has already is shared with that.
+final class DataBackupWriter {
   private static final System.Logger LOG = System.getLogger(DataBackupWriter.class.getName());
-
-  /// Where a backup grows. What an interrupted one has left there is deleted.
-  private static final String UNFINISHED = "unfinished";
 
   private static final Duration RENEWAL = Duration.ofSeconds(10);
 
   private final AdminClient admin;
-  private final BackupNames names;
-  private final Path draft;
-  private final String id = UUID.randomUUID().toString();
+  private final BackupStore store;
+  private final BackupStore.Draft draft;
+  private final String id;
+  private final Progress progress;
   private final TreeMap<Long, SavedExtent> extents = new TreeMap<>();
   private final SortedMap<String, String> sums = new TreeMap<>();
   private final Set<Long> leftOut = new HashSet<>();
@@ -56,54 +49,36 @@ public final class DataBackupWriter {
   private int linkedExtents;
   private long copiedBytes;
 
-  private DataBackupWriter(AdminClient admin, Path folder) {
+  private DataBackupWriter(
+      AdminClient admin, BackupStore store, BackupStore.Draft draft, String id, Progress progress) {
     this.admin = admin;
-    this.names = BackupNames.ofData(folder);
-    this.draft = folder.resolve(UNFINISHED);
-  }
-
-  /// Takes one into `folder`, readable by its owner alone. It appears whole and durable, or not at
-  /// all.
-  ///
-  /// @throws ClusterException `REFUSED` while another is taken, `BUSY` if a volume cannot be
-  ///   flushed
-  /// @throws StorageException.Failed if no datanode can give an extent, unless it is a fragment and
-  ///   enough others of its stripe are there
-  public static BackupSummary take(AdminClient admin, Path folder, Progress progress)
-      throws IOException {
-    return new DataBackupWriter(admin, folder).run(progress);
+    this.store = store;
+    this.draft = draft;
+    this.id = id;
+    this.progress = progress;
   }
 
   /// The masters allow one at a time, which also keeps two out of the draft.
-  private BackupSummary run(Progress progress) throws IOException {
-    Folders.makePrivate(names.folder());
-    try (var trusted = TrustedFolder.open(names.folder())) {
-      trusted.requireOwn();
-    }
+  static BackupSummary take(AdminClient admin, BackupStore store, Progress progress)
+      throws IOException {
+    var id = UUID.randomUUID().toString();
     try (var _ = (Closeable) () -> admin.call(new AdminRequest.HoldBackup(id, false))) {
       var saved = SavedMetadata.fetch(admin, id, true);
-      try (var _ = (Closeable) () -> Folders.delete(draft)) {
-        Folders.delete(draft);
-        Folders.makePrivate(draft);
-        Files.createDirectory(draft.resolve(SavedExtent.FOLDER));
-        saveExtents(saved, progress);
-        return finish(saved);
+      try (var draft = store.begin(progress)) {
+        var writer = new DataBackupWriter(admin, store, draft, id, progress);
+        writer.saveExtents(saved);
+        return writer.finish(saved);
       }
     }
   }
 
-  private void saveExtents(SavedMetadata saved, Progress progress) throws IOException {
+  private void saveExtents(SavedMetadata saved) throws IOException {
+    renew();
     var previous = previous(saved.description().cluster());
     var all = saved.state().writtenExtents();
-    renew();
     for (var extent : all) {
       progress.report("back up the extents", extents.size(), all.size());
-      if (progress.isCancelled()) {
-        throw new InterruptedIOException();
-      }
-      if (System.nanoTime() - renewedNanos > RENEWAL.toNanos()) {
-        renew();
-      }
+      goOn();
       if (previous == null || !link(previous, extent)) {
         download(saved.state(), extent);
       }
@@ -111,18 +86,26 @@ public final class DataBackupWriter {
   }
 
   private @Nullable DataBackup previous(String cluster) throws IOException {
-    for (var folder : names.latestFirst()) {
+    for (var name : BackupKind.DATA.latestFirst(store)) {
       try {
-        if (SavedMetadata.describe(folder.resolve(SavedMetadata.FOLDER))
-            .cluster()
-            .equals(cluster)) {
-          return DataBackup.open(folder);
+        var backup = new DataBackup(store, name);
+        if (backup.cluster().equals(cluster)) {
+          return backup;
         }
       } catch (IOException e) {
-        LOG.log(Level.WARNING, "{0} is not built upon: {1}", folder, e.getMessage());
+        LOG.log(Level.WARNING, "{0} is not built upon: {1}", store.placeOf(name), e.getMessage());
       }
     }
     return null;
+  }
+
+  private void goOn() throws IOException {
+    if (progress.isCancelled()) {
+      throw new InterruptedIOException();
+    }
+    if (System.nanoTime() - renewedNanos > RENEWAL.toNanos()) {
+      renew();
+    }
   }
 
   private void renew() throws IOException {
@@ -131,7 +114,7 @@ public final class DataBackupWriter {
     datanodes = admin.call(new AdminRequest.Status(false)).datanodes();
   }
 
-  /// The file is read first, or damage would pass from backup to backup.
+  /// The file is proved first, or damage would pass from backup to backup.
   private boolean link(DataBackup previous, Extent extent) throws IOException {
     var before =
         previous
@@ -140,10 +123,9 @@ public final class DataBackupWriter {
             .filter(it -> previous.parent(it).stream().allMatch(this::isSaved))
             .orElse(null);
     var sum = before == null ? Optional.<String>empty() : previous.provenSum(before.file());
-    if (before == null || sum.isEmpty()) {
+    if (before == null || sum.isEmpty() || !draft.share(previous.name(), before.file())) {
       return false;
     }
-    Files.createLink(draft.resolve(before.file()), previous.folder().resolve(before.file()));
     add(before, sum.get());
     linkedExtents++;
     return true;
@@ -175,7 +157,8 @@ public final class DataBackupWriter {
     var reasons = new ArrayList<String>();
     for (var source : sources) {
       try {
-        var written = new ExtentDownload(admin, source.address(), extent).into(draft, parent);
+        var written =
+            new ExtentDownload(admin, source.address(), extent, this::goOn).into(draft, parent);
         add(written.extent(), written.sha256());
         copiedBytes += written.sizeBytes();
         return;
@@ -208,23 +191,20 @@ public final class DataBackupWriter {
   }
 
   private BackupSummary finish(SavedMetadata saved) throws IOException {
-    saved.writeInto(draft);
-    saved.files().forEach((name, bytes) -> sums.put(name, Sha256.hex(bytes)));
-    var manifest = Json.write(Records.toTree(List.copyOf(extents.values())));
-    DurableFiles.write(draft.resolve(DataBackup.MANIFEST), manifest);
-    sums.put(DataBackup.MANIFEST, Sha256.hex(manifest));
+    var files = saved.files();
+    files.put(DataBackup.MANIFEST, Json.write(Records.toTree(List.copyOf(extents.values()))));
+    files.forEach((name, bytes) -> sums.put(name, Sha256.hex(bytes)));
     var lines = new StringBuilder();
     sums.forEach((name, sum) -> lines.append(sum).append("  ").append(name).append('\n'));
-    DurableFiles.write(
-        draft.resolve(DataBackup.SUMS), lines.toString().getBytes(StandardCharsets.US_ASCII));
-    try (var links = FileChannel.open(draft.resolve(SavedExtent.FOLDER))) {
-      links.force(true);
+    files.put(DataBackup.SUMS, lines.toString().getBytes(StandardCharsets.US_ASCII));
+    for (var file : files.entrySet()) {
+      draft.write(file.getKey(), out -> out.write(file.getValue()));
     }
     var takenAt = saved.description().takenAt();
-    var folder = names.next(takenAt);
-    DurableFiles.rename(draft, folder);
+    var name = BackupKind.DATA.next(store, takenAt);
+    draft.publish(name);
     return new BackupSummary(
-        folder.toString(),
+        store.placeOf(name),
         takenAt,
         saved.state().volumeCount(),
         extents.size() - linkedExtents,

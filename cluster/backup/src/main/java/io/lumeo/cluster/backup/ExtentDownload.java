@@ -4,16 +4,12 @@ import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.storage.Sha256;
-import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.lang.foreign.ValueLayout;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.security.DigestOutputStream;
 import java.time.Duration;
 import java.util.BitSet;
@@ -22,16 +18,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Reads a frozen extent from one datanode into a file of a backup.
-record ExtentDownload(AdminClient admin, String address, Extent extent) {
+record ExtentDownload(AdminClient admin, String address, Extent extent, Pulse pulse) {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /// An extent whose file is written and durable.
+  /// Is told before each block: over a slow line one extent takes longer than the masters wait.
+  interface Pulse {
+    void beat() throws IOException;
+  }
+
+  /// An extent whose file is written.
   record Written(SavedExtent extent, String sha256, long sizeBytes) {}
 
   /// Writes only what differs from `parent`, if the datanode has that too.
   ///
   /// @throws ClusterException if the datanode cannot give all of it; no file is left then
-  Written into(Path backup, @Nullable SavedExtent parent) throws IOException {
+  Written into(BackupStore.Draft backup, @Nullable SavedExtent parent) throws IOException {
     long pid = extent.pid();
     var mapped =
         ask(new DatanodeRequest.Allocation(pid, extent.generation(), DatanodeRequest.CLOSED))
@@ -44,14 +45,15 @@ record ExtentDownload(AdminClient admin, String address, Extent extent) {
             extent.generation(),
             parent == null || differing == null ? 0 : parent.pid(),
             label);
-    var file = backup.resolve(saved.file());
-    try {
-      var sha256 = write(file, differing == null ? mapped : differing, mapped);
-      return new Written(saved, sha256, Files.size(file));
-    } catch (ClusterException e) {
-      Files.delete(file);
-      throw e;
-    }
+    var blocks = differing == null ? mapped : differing;
+    var digest = Sha256.newDigest();
+    backup.write(saved.file(), out -> write(new DigestOutputStream(out, digest), blocks, mapped));
+    long sizeBytes =
+        blocks.stream()
+            .mapToLong(block ->
+                2 * Integer.BYTES + (mapped.get(block) ? Geometry.STANDARD.blockBytes() : 0))
+            .sum();
+    return new Written(saved, HexFormat.of().formatHex(digest.digest()), sizeBytes);
   }
 
   private @Nullable BitSet differenceTo(SavedExtent parent) throws IOException {
@@ -67,24 +69,15 @@ record ExtentDownload(AdminClient admin, String address, Extent extent) {
     }
   }
 
-  private String write(Path file, BitSet blocks, BitSet mapped) throws IOException {
-    var digest = Sha256.newDigest();
-    try (var channel =
-        FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      var out =
-          new DataOutputStream(
-              new BufferedOutputStream(
-                  new DigestOutputStream(Channels.newOutputStream(channel), digest)));
-      for (int block : blocks.stream().toArray()) {
-        var bytes = mapped.get(block) ? fetch(block) : new byte[0];
-        out.writeInt(block);
-        out.writeInt(bytes.length);
-        out.write(bytes);
-      }
-      out.flush();
-      channel.force(false);
+  private void write(OutputStream file, BitSet blocks, BitSet mapped) throws IOException {
+    var out = new DataOutputStream(file);
+    for (int block : blocks.stream().toArray()) {
+      pulse.beat();
+      var bytes = mapped.get(block) ? fetch(block) : new byte[0];
+      out.writeInt(block);
+      out.writeInt(bytes.length);
+      out.write(bytes);
     }
-    return HexFormat.of().formatHex(digest.digest());
   }
 
   private byte[] fetch(int block) throws IOException {

@@ -1,20 +1,26 @@
 package io.lumeo.cluster.backup;
 
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.storage.DurableFiles;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /// A backup of the masters' state as a `tar.gz` file, which restores them when it is unpacked in
 /// their `data_dir`. It holds no key of the cluster's certificates.
-public final class MetadataArchive {
+final class MetadataArchive {
   private static final int RECORD_BYTES = 512;
+
+  /// Its two, and the empty records after them: reading past those proves the checksum of gzip.
+  private static final int MAX_FILES = 5;
 
   // Fields of a header of POSIX ustar, by their offsets.
   private static final int MODE = 100;
@@ -28,19 +34,39 @@ public final class MetadataArchive {
 
   private MetadataArchive() {}
 
-  /// Takes one into `folder`, readable by its owner alone. It appears whole and durable, or not at
-  /// all.
-  public static BackupSummary take(AdminClient admin, Path folder) throws IOException {
-    var names = BackupNames.ofMetadata(folder);
-    Folders.makePrivate(folder);
+  static BackupSummary take(AdminClient admin, BackupStore store) throws IOException {
     var saved = SavedMetadata.fetch(admin, UUID.randomUUID().toString(), false);
     var takenAt = saved.description().takenAt();
-    var file = names.next(takenAt);
-    try (var trusted = TrustedFolder.open(folder)) {
-      trusted.write(String.valueOf(file.getFileName()), pack(saved), TrustedFolder.PRIVATE);
+    var name = BackupKind.METADATA.next(store, takenAt);
+    store.putArchive(name, pack(saved));
+    return new BackupSummary(store.placeOf(name), takenAt, saved.state().volumeCount(), 0, 0, 0);
+  }
+
+  /// No name in it is taken for a path.
+  static SavedMetadata unpack(byte[] archive, String place) throws IOException {
+    var damaged = "%s is damaged, or no archive of the masters; use another".formatted(place);
+    var files = new HashMap<String, byte[]>();
+    try (var tar = new GZIPInputStream(new ByteArrayInputStream(archive))) {
+      for (int left = MAX_FILES; left > 0; left--) {
+        var header = Arrays.copyOf(tar.readNBytes(RECORD_BYTES), RECORD_BYTES);
+        if (header[0] != 0) {
+          int length = Integer.parseInt(text(header, SIZE, TIME), 8);
+          files.put(text(header, 0, MODE), tar.readNBytes(length));
+          tar.skipNBytes(Math.floorMod(-length, RECORD_BYTES));
+        }
+      }
+    } catch (IOException | IllegalArgumentException e) {
+      throw new StorageException.Damaged(damaged, e);
     }
-    DurableFiles.forceName(file);
-    return new BackupSummary(file.toString(), takenAt, saved.state().volumeCount(), 0, 0, 0);
+    return SavedMetadata.of(
+        file ->
+            Optional.ofNullable(files.get(file))
+                .orElseThrow(() -> new StorageException.Damaged(damaged)),
+        place);
+  }
+
+  private static String text(byte[] header, int from, int to) {
+    return new String(header, from, to - from, StandardCharsets.US_ASCII).trim();
   }
 
   private static byte[] pack(SavedMetadata saved) throws IOException {

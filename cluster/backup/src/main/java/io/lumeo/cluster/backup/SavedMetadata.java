@@ -44,6 +44,11 @@ public final class SavedMetadata {
   /// @param cluster its uuid
   public record Description(String cluster, Instant takenAt, List<ReplicatedLog.Member> masters) {}
 
+  /// Gives the files of a backup by their paths in it.
+  interface Source {
+    byte[] read(String file) throws IOException;
+  }
+
   private final Description description;
   private final byte[] image;
   private final ClusterState state = new ClusterState(Geometry.STANDARD);
@@ -66,13 +71,23 @@ public final class SavedMetadata {
   /// @throws StorageException.Damaged if the state fails its checksums
   public static SavedMetadata read(Path folder, String stateName) throws IOException {
     var file = folder.resolve(stateName);
-    return new SavedMetadata(describe(folder), Files.readAllBytes(file), file);
+    var description = folder.resolve(DESCRIPTION);
+    return new SavedMetadata(
+        describe(Files.readAllBytes(description), description.toString()),
+        Files.readAllBytes(file),
+        file);
   }
 
-  static Description describe(Path folder) throws IOException {
-    var file = folder.resolve(DESCRIPTION);
-    return Records.fromTree(
-        Json.read(file.toString(), Files.readAllBytes(file)), Description.class);
+  static SavedMetadata of(Source backup, String place) throws IOException {
+    return new SavedMetadata(describe(backup, place), backup.read(FOLDER + "/" + STATE), place);
+  }
+
+  static Description describe(Source backup, String place) throws IOException {
+    return describe(backup.read(FOLDER + "/" + DESCRIPTION), place);
+  }
+
+  private static Description describe(byte[] json, String place) throws IOException {
+    return Records.fromTree(Json.read(place, json), Description.class);
   }
 
   /// Asks the leader; see [AdminRequest.Backup].
@@ -107,9 +122,9 @@ public final class SavedMetadata {
     return state;
   }
 
-  /// Writes the [#FOLDER] into `parent`, durably.
+  /// Writes the [#FOLDER] into `parent`, durably and for its owner alone.
   public void writeInto(Path parent) throws IOException {
-    Files.createDirectories(parent.resolve(FOLDER));
+    Folders.makePrivate(parent.resolve(FOLDER));
     for (var file : files().entrySet()) {
       DurableFiles.write(parent.resolve(file.getKey()), file.getValue());
     }

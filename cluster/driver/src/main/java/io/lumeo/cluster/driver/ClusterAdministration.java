@@ -1,8 +1,8 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.cluster.backup.BackupKind;
+import io.lumeo.cluster.backup.BackupPlace;
 import io.lumeo.cluster.backup.BackupSummary;
-import io.lumeo.cluster.backup.DataBackupWriter;
-import io.lumeo.cluster.backup.MetadataArchive;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.ApiCall;
 import io.lumeo.cluster.network.JoinToken;
@@ -22,7 +22,6 @@ import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -261,15 +260,10 @@ public final class ClusterAdministration {
     return ClusterFailures.of(what, cause);
   }
 
-  /// Takes a backup into `folder`: of the masters' state, or with `data` of all that the cluster
-  /// holds.
-  public BackupSummary backUp(Path folder, boolean data, Progress progress) throws StorageFailure {
-    return masters.with(
-        "take a backup",
-        client ->
-            data
-                ? DataBackupWriter.take(client, folder, progress)
-                : MetadataArchive.take(client, folder));
+  /// See [BackupPlace#take].
+  public BackupSummary backUp(BackupPlace place, BackupKind kind, Progress progress)
+      throws StorageFailure {
+    return masters.with("take a backup", client -> place.take(kind, client, progress));
   }
 
   /// See [AdminRequest.Restore].

@@ -22,7 +22,7 @@ import java.util.List;
 public final class DatanodeRestore {
   /// What was done.
   ///
-  /// @param backup its folder
+  /// @param backup its folder or URL
   /// @param kept the replicas that the datanode had already
   public record Result(String backup, int restored, int kept) {}
 
@@ -61,7 +61,7 @@ public final class DatanodeRestore {
       int restored =
           withStores(
               node, disks, new ArrayList<>(), stores -> fill(backup, wanted, stores, progress));
-      return new Result(backup.folder().toString(), restored, wanted.size() - restored);
+      return new Result(backup.place(), restored, wanted.size() - restored);
     }
   }
 

@@ -145,7 +145,7 @@ record DrillChecks(DataBackup backup, ClusterState saved, AdminClient admin, Pro
     if (!holds) {
       throw new StorageException.Damaged(
           "the cluster that was restored from %s is not right: %s; take a new backup, and drill again"
-              .formatted(backup.folder(), otherwise));
+              .formatted(backup.place(), otherwise));
     }
   }
 }

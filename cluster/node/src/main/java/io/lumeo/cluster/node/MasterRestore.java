@@ -68,16 +68,12 @@ record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
   private void beginLog(Consensus consensus, SavedMetadata.Description backup) throws IOException {
     var raft = configuration.raftFolder();
     Files.createDirectories(raft);
-    List<Path> entries;
-    try (var listed = Files.list(raft)) {
-      entries = listed.toList();
-    }
-    if (entries.stream().anyMatch(Files::isDirectory)) {
+    if (hasLog(configuration)) {
       throw new StorageException.InvalidArgument(
           "%s has a backup to restore, and a state of its own; to restore, move %s away on every master, else delete %s"
               .formatted(configuration.id(), raft, folder()));
     }
-    if (!entries.isEmpty()) {
+    if (!entries(raft).isEmpty()) {
       return;
     }
     if (!isOfThisCluster(backup)) {
@@ -92,6 +88,17 @@ record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
               .formatted(configuration.id(), folder()));
     }
     consensus.bootstrap(raft, backup.masters());
+  }
+
+  static boolean hasLog(NodeConfiguration master) throws IOException {
+    var raft = master.raftFolder();
+    return Files.exists(raft) && entries(raft).stream().anyMatch(Files::isDirectory);
+  }
+
+  private static List<Path> entries(Path folder) throws IOException {
+    try (var listed = Files.list(folder)) {
+      return listed.toList();
+    }
   }
 
   private boolean isOfThisCluster(SavedMetadata.Description backup) {

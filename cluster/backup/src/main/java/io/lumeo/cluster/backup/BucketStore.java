@@ -1,0 +1,281 @@
+package io.lumeo.cluster.backup;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.buckets.BucketFolders;
+import io.lumeo.buckets.BucketUrl;
+import io.lumeo.buckets.FolderIndex;
+import io.lumeo.buckets.FolderIndex.Piece;
+import io.lumeo.buckets.ObjectStore;
+import io.lumeo.buckets.S3Store;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.nio.file.NoSuchFileException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// Backups in a bucket of any S3. An archive is one object, which any tool can fetch; a backup of
+/// the data is one of the [BucketFolders].
+final class BucketStore implements BackupStore {
+  private static final int MAX_ARCHIVE_BYTES = 1 << 30;
+
+  private interface Call<T> {
+    T make() throws StorageFailure;
+  }
+
+  private interface Action {
+    void run() throws StorageFailure;
+  }
+
+  private final S3Store objects;
+  private final BucketFolders folders;
+  private final Map<String, FolderIndex> indexes = new HashMap<>();
+
+  private BucketStore(S3Store objects) {
+    this.objects = objects;
+    folders = new BucketFolders(objects, InstantSource.system(), RandomGenerator.getDefault());
+  }
+
+  static BucketStore open(String url, Function<String, Optional<String>> environment)
+      throws IOException {
+    return new BucketStore(
+        call(() -> S3Store.open(BucketUrl.parse(url), environment, InstantSource.system())));
+  }
+
+  @Override
+  public String place() {
+    return objects.name();
+  }
+
+  @Override
+  public String placeOf(String name) {
+    return place() + "/" + name;
+  }
+
+  @Override
+  public List<String> names(BackupKind kind) throws IOException {
+    return switch (kind) {
+      case METADATA ->
+          call(() -> objects.list(kind.prefix())).stream().map(ObjectStore.Listed::key).toList();
+      case DATA -> call(folders::names);
+    };
+  }
+
+  @Override
+  public void putArchive(String name, byte[] content) throws IOException {
+    run(() -> objects.put(name, content));
+  }
+
+  @Override
+  public byte[] archive(String name) throws IOException {
+    return call(() -> objects.get(name, MAX_ARCHIVE_BYTES))
+        .orElseThrow(() -> new StorageException.NotFound("%s has no %s".formatted(place(), name)));
+  }
+
+  @Override
+  public Contents contents(String name) throws IOException {
+    var index = call(() -> folders.index(name));
+    indexes.put(name, index);
+    return new Finished(name, index);
+  }
+
+  @Override
+  public Draft begin(Progress progress) throws IOException {
+    return new Unfinished(call(() -> folders.begin(progress)));
+  }
+
+  @Override
+  public void delete(BackupKind kind, List<String> names, Progress progress) throws IOException {
+    switch (kind) {
+      case METADATA -> {
+        for (var name : names) {
+          run(() -> objects.delete(name));
+        }
+      }
+      case DATA -> run(() -> folders.delete(names, progress));
+    }
+  }
+
+  @Override
+  public void close() {
+    objects.close();
+  }
+
+  private static void run(Action action) throws IOException {
+    call(() -> {
+      action.run();
+      return action;
+    });
+  }
+
+  private static <T> T call(Call<T> call) throws IOException {
+    try {
+      return call.make();
+    } catch (StorageFailure failure) {
+      var text = failure.getMessage();
+      throw switch (failure) {
+        case StorageFailure.NotFound _ -> new StorageException.NotFound(text);
+        case StorageFailure.Refused _ -> new StorageException.InvalidArgument(text);
+        case StorageFailure.Denied _ -> new StorageException.Denied(text);
+        case StorageFailure.Busy _ -> new StorageException.Busy(text);
+        case StorageFailure.OutOfSpace _ -> new StorageException.OutOfSpace(text);
+        case StorageFailure.Unsupported _ -> new StorageException.Unsupported(text);
+        case StorageFailure.Damaged _ -> new StorageException.Damaged(text, failure);
+        case StorageFailure.Cancelled _ -> new InterruptedIOException(text);
+        case StorageFailure.CommandFailed _,
+            StorageFailure.Unreachable _,
+            StorageFailure.TimedOut _,
+            StorageFailure.Moved _,
+            StorageFailure.Partial _ ->
+            new StorageException.Failed(text, failure);
+      };
+    }
+  }
+
+  private final class Finished implements Contents {
+    private final String name;
+    private final FolderIndex index;
+    private @Nullable Map<String, Long> stored;
+
+    Finished(String name, FolderIndex index) {
+      this.name = name;
+      this.index = index;
+    }
+
+    @Override
+    public InputStream open(String file) throws IOException {
+      return new Download(pieces(file).iterator());
+    }
+
+    @Override
+    public long sizeBytes(String file) throws IOException {
+      return pieces(file).stream().mapToLong(Piece::sizeBytes).sum();
+    }
+
+    /// The listing is enough: each piece is proved when it is read.
+    @Override
+    public boolean holds(String file, String sha256) throws IOException {
+      if (stored == null) {
+        stored = call(folders::storedPieces);
+      }
+      var sizes = stored;
+      var pieces = index.files().get(file);
+      return pieces != null
+          && pieces.stream().allMatch(it -> sizes.getOrDefault(it.sum(), -1L) == it.sizeBytes());
+    }
+
+    private List<Piece> pieces(String file) throws NoSuchFileException {
+      var pieces = index.files().get(file);
+      if (pieces == null) {
+        throw new NoSuchFileException(placeOf(name) + "/" + file);
+      }
+      return pieces;
+    }
+  }
+
+  private final class Download extends InputStream {
+    private final Iterator<Piece> rest;
+    private ByteArrayInputStream piece = new ByteArrayInputStream(new byte[0]);
+
+    Download(Iterator<Piece> rest) {
+      this.rest = rest;
+    }
+
+    @Override
+    public int read() throws IOException {
+      return current().read();
+    }
+
+    @Override
+    public int read(byte[] target, int offset, int length) throws IOException {
+      return length == 0 ? 0 : current().read(target, offset, length);
+    }
+
+    private InputStream current() throws IOException {
+      if (piece.available() == 0 && rest.hasNext()) {
+        piece = new ByteArrayInputStream(call(() -> folders.read(rest.next())));
+      }
+      return piece;
+    }
+  }
+
+  private final class Unfinished implements Draft {
+    private final BucketFolders.Upload upload;
+
+    Unfinished(BucketFolders.Upload upload) {
+      this.upload = upload;
+    }
+
+    @Override
+    public void write(String file, Writer writer) throws IOException {
+      var out = new Pieces(upload);
+      writer.into(out);
+      out.send();
+      call(() -> upload.add(file, out.sent));
+    }
+
+    @Override
+    public boolean share(String backup, String file) throws IOException {
+      var index = indexes.get(backup);
+      var pieces = index == null ? null : index.files().get(file);
+      return pieces != null && call(() -> upload.add(file, pieces));
+    }
+
+    @Override
+    public void publish(String name) throws IOException {
+      run(() -> upload.publish(name));
+    }
+
+    @Override
+    public void close() throws IOException {
+      run(upload::close);
+    }
+  }
+
+  private static final class Pieces extends OutputStream {
+    private final BucketFolders.Upload upload;
+    private final ByteArrayOutputStream piece = new ByteArrayOutputStream();
+    private final List<Piece> sent = new ArrayList<>();
+
+    Pieces(BucketFolders.Upload upload) {
+      this.upload = upload;
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+      write(new byte[] {(byte) value}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      for (int done = 0; done < length; ) {
+        int part = Math.min(length - done, FolderIndex.PIECE_BYTES - piece.size());
+        piece.write(bytes, offset + done, part);
+        done += part;
+        if (piece.size() == FolderIndex.PIECE_BYTES) {
+          send();
+        }
+      }
+    }
+
+    void send() throws IOException {
+      if (piece.size() > 0) {
+        sent.add(call(() -> upload.send(piece.toByteArray())));
+        piece.reset();
+      }
+    }
+  }
+}
