@@ -46,12 +46,12 @@ class ClusterBackupTest {
       cluster.lumeo("volume create db 1G -O replicas=2");
       cluster.write("db", 0, 1);
       cluster.lumeo("snapshot create db@monday");
-      upload(cluster);
+      upload(cluster, "notes");
       cluster.refused(ExitCode.NOT_FOUND, "cluster restore");
       var archive = Path.of(cluster.lumeo("cluster backup DIR/metadata").strip());
       cluster.write("db", 0, 2);
       revokeAndAwait(cluster, "alice");
-      upload(cluster);
+      upload(cluster, "later");
       for (var name : List.of("new", "junk")) {
         cluster.lumeo("volume create %s 1G -O replicas=2".formatted(name));
       }
@@ -70,6 +70,9 @@ class ClusterBackupTest {
       assertThatThrownBy(() -> cluster.nodes().start("master-1"))
           .hasMessageContaining("a state of its own");
       Folders.delete(master.resolve("raft"));
+      Folders.delete(master.resolve("restore"));
+      var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
+      assertThat(LumeoInProcess.run(unpack, folder).output()).contains("will begin with");
       Files.deleteIfExists(revocations(cluster, "master-1"));
       cluster.nodes().start("master-1");
 
@@ -81,18 +84,20 @@ class ClusterBackupTest {
       cluster.nodes().start("datanode-2");
       assertThat(cluster.lumeo("cluster restore"))
           .containsPattern("db +1 +0")
-          .contains("may have got files since the backup, and take no more: 1")
+          .contains("may have got files since the backup, and are kept as they are: ~segment-")
           .containsPattern(made + " +1 GiB +256 KiB +a volume");
       assertThat(cluster.lumeo("cluster status")).contains("has found 2 extents");
       assertThat(cluster.read("db", 0)).isEqualTo(2);
       assertThat(cluster.read("monday", 0)).isEqualTo(1);
-      assertThat(download(cluster)).isEqualTo(TEXT);
+      assertThat(download(cluster, "notes")).isEqualTo(TEXT);
+      assertThat(cluster.lumeo("cluster recover-files --discard --yes")).hasLineCount(2);
+      assertThat(download(cluster, "lost+found/later")).isEqualTo(TEXT);
       revokeAndAwait(cluster, "bob"); // the masters count one again, as the datanode does
       cluster.lumeo("cluster adopt %s again".formatted(made));
       assertThat(cluster.read("again", EXTENT)).isEqualTo(3);
       assertThat(cluster.refused(ExitCode.USAGE, "cluster discard " + junk)).contains("--yes");
       cluster.lumeo("cluster discard --yes " + junk);
-      assertThat(cluster.lumeo("cluster restore")).doesNotContain("FOUND");
+      assertThat(cluster.lumeo("cluster restore")).doesNotContain("FOUND", "~segment-");
 
       await().until(() -> Files.notExists(master.resolve("restore/state.begun")));
       cluster.nodes().stop("master-1");
@@ -110,7 +115,7 @@ class ClusterBackupTest {
       cluster.write("db", 0, 1);
       cluster.write("db", BLOCK, 1);
       cluster.lumeo("snapshot create db@monday");
-      upload(cluster);
+      upload(cluster, "notes");
       var first = Path.of(cluster.lumeo("cluster backup --data DIR/data").strip());
       Path second;
       try (var device = cluster.connect("db")) {
@@ -118,7 +123,7 @@ class ClusterBackupTest {
         second = Path.of(cluster.lumeo("cluster backup --data DIR/data").strip());
         device.writeThrough(0, MemorySegment.ofArray(new byte[] {3}));
       }
-      upload(cluster);
+      upload(cluster, "notes");
 
       run(second, "sha256sum", "--check", "--quiet", "SHA256SUMS");
       var files = extents(second);
@@ -222,17 +227,17 @@ class ClusterBackupTest {
     return "%013x".formatted(ReplicaLabel.key(cluster.volume(volume).uuid()));
   }
 
-  private static void upload(ClusterFixture cluster) throws IOException {
+  private static void upload(ClusterFixture cluster, String path) throws IOException {
     try (var admin = AdminClient.open(cluster.nodes().credentials());
         var files = ClusterFiles.open(admin)) {
-      files.put("notes", new ByteArrayInputStream(TEXT));
+      files.put(path, new ByteArrayInputStream(TEXT));
     }
   }
 
-  private static byte[] download(ClusterFixture cluster) throws IOException {
+  private static byte[] download(ClusterFixture cluster, String path) throws IOException {
     try (var admin = AdminClient.open(cluster.nodes().credentials());
         var files = ClusterFiles.open(admin);
-        var in = files.read(files.head("notes").orElseThrow(), 0, TEXT.length)) {
+        var in = files.read(files.head(path).orElseThrow(), 0, TEXT.length)) {
       return in.readAllBytes();
     }
   }

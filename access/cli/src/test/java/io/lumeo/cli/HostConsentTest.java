@@ -95,7 +95,9 @@ class HostConsentTest {
     known.add("cluster remove"); // needs a cluster: ClusterCommandsTest sees it ask
     known.add("cluster revoke"); // the same
     known.add("cluster salvage"); // the same
-    known.addAll(List.of("cluster restore", "cluster discard")); // ClusterBackupTest
+    known.addAll(
+        List.of(
+            "cluster restore", "cluster discard", "cluster recover-files")); // ClusterBackupTest
 
     assertThat(commands.having("--yes")).isEqualTo(known);
   }

@@ -7,65 +7,57 @@ import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
-import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What `backup_metadata.sh` does around its command: it copies to S3, and expires.
+/// What `backup_metadata.sh` does with its variables.
 @Tag("backup")
 @Tag("packaging")
 class BackupScriptsIT {
   @TempDir Path folder;
 
   @Test
-  void oldArchivesGoOnlyWhenANewOneIsThereAndCopied() throws IOException, InterruptedException {
-    var expired = archive("metadata_backup_20200101_020000.tar.gz", 31);
-    var kept = archive("metadata_backup_20200103_020000.tar.gz", 29);
-    var foreign = archive("notes.tar.gz", 31);
+  void oldArchivesGoWhenANewOneIsThereAndABucketThatFailsIsAFailure()
+      throws IOException, InterruptedException {
+    var expired = archive(31);
+    var kept = archive(28);
+    var foreign = Files.createFile(expired.resolveSibling("metadata_backup_2020.tar.gz"));
     try (var cluster = InProcessCluster.start(folder.resolve("c"), 1, 0, 0)) {
-      assertThat(backUp(cluster, "exit 7")).isEqualTo(7);
-      assertThat(expired).exists();
-
-      assertThat(backUp(cluster, "echo \"$@\"")).isZero();
+      Files.writeString(
+          cluster.folder().resolve("s3.env"),
+          "S3_URL=s3://bucket/lumeofs AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=b AWS_REGION=/\n");
+      assertThat(backUp(cluster)).isNotZero();
     }
 
     var lines = Files.readAllLines(folder.resolve("out"));
-    assertThat(Path.of(lines.getLast())).isNotEmptyFile();
-    assertThat(lines).contains("--quiet put %s s3://bucket/lumeofs/".formatted(lines.getLast()));
+    assertThat(Path.of(lines.get(lines.size() - 2))).isNotEmptyFile();
+    assertThat(lines.getLast()).contains("AWS_REGION is no region");
     assertThat(expired).doesNotExist();
     assertThat(kept).exists();
     assertThat(foreign).exists();
   }
 
-  private Path archive(String name, int daysOld) throws IOException {
-    var file = Files.createFile(Files.createDirectories(folder.resolve("metadata")).resolve(name));
-    return Files.setLastModifiedTime(
-        file, FileTime.from(Instant.now().minus(Duration.ofDays(daysOld))));
+  private Path archive(int daysOld) throws IOException {
+    var day = LocalDate.now(ZoneOffset.UTC).minusDays(daysOld);
+    var name = "metadata_backup_%s_020000.tar.gz".formatted(day.toString().replace("-", ""));
+    return Files.createFile(Files.createDirectories(folder.resolve("metadata")).resolve(name));
   }
 
   /// Gives the exit code.
-  ///
-  /// @param s3cmd a shell command that stands in for that program
-  private int backUp(InProcessCluster cluster, String s3cmd)
-      throws IOException, InterruptedException {
-    var program = Files.writeString(folder.resolve("s3cmd"), "#!/bin/sh\n" + s3cmd + "\n");
-    Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
+  private int backUp(InProcessCluster cluster) throws IOException, InterruptedException {
     var root = Repository.root();
     var script =
         new ProcessBuilder(root.resolve("packaging/scripts/backup_metadata.sh").toString())
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("out").toFile());
     var environment = script.environment();
-    environment.put(
-        "PATH", "%s:%s:%s".formatted(folder, root.resolve("bin"), System.getenv("PATH")));
+    environment.put("PATH", "%s:%s".formatted(root.resolve("bin"), System.getenv("PATH")));
     environment.put("JAVA_HOME", System.getProperty("java.home"));
     environment.put("LUMEO_DIR", cluster.folder().toString());
     environment.put("BACKUP_DIR", folder.toString());
-    environment.put("S3_URL", "s3://bucket/lumeofs");
     return script.start().waitFor();
   }
 }

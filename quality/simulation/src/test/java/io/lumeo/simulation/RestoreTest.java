@@ -180,6 +180,7 @@ class RestoreTest {
         .singleElement()
         .asString()
         .startsWith("file-");
+    Scenario.assertRefused(() -> it.read(id), Code.FAILED, "deleted or moved after the backup");
   }
 
   @SeededTest(seeds = 2, nightly = 20)
@@ -203,6 +204,36 @@ class RestoreTest {
         .containsExactly(new RestoreReport.Changed(Segment.volume(segment), 1, 0));
     assertThat(it.segment(it.upload(8)).id()).isNotEqualTo(segment);
     it.assertReadable();
+  }
+
+  @SeededTest(seeds = 3, nightly = 30)
+  void aSegmentThatGotFilesSinceIsNotCodedOrDeletedUntilItIsDiscarded(Random random)
+      throws IOException {
+    var it = new CodedFiles(random, 3, 2, 1);
+    long kept = it.upload(8);
+    var volume = Segment.volume(it.segment(kept).id());
+    var backup = it.cluster.backUp("b", false);
+    it.upload(Span.maxBytes(CodedFiles.GEOMETRY) - 1);
+    if (random.nextBoolean()) {
+      it.seal();
+      it.awaitSettled();
+    }
+    long storedBytes = it.storedBytes();
+
+    for (int restores = 0; restores < 2; restores++) {
+      it.cluster.restore(backup);
+      it.cluster.runUntil("the masters are restored", () -> it.cluster.state().isRestored());
+      it.cluster.run(Scenario.seconds(30));
+      backup = it.cluster.backUp("c" + restores, false);
+    }
+    it.change(new FileChange.Purge(kept));
+    it.cluster.run(Scenario.seconds(30));
+
+    assertThat(it.storedBytes()).isEqualTo(storedBytes);
+    assertThat(it.cluster.call(REPORT).heldSegments()).containsExactly(volume);
+    assertThat(it.status().attention()).anyMatch(line -> line.contains("recover-files"));
+    it.cluster.call(new AdminRequest.Discard(volume));
+    it.cluster.runUntil("it is freed", () -> it.storedBytes() == 0);
   }
 
   private static void finishWithout(Scenario it, String... datanodes) throws ClusterException {

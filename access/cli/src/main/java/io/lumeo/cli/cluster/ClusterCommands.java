@@ -9,8 +9,10 @@ import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.cluster.backup.BackupKind;
 import io.lumeo.cluster.backup.BackupPlace;
 import io.lumeo.cluster.backup.BackupSummary;
+import io.lumeo.cluster.files.FileRecovery;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.RestoreReport;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
@@ -516,6 +518,71 @@ public final class ClusterCommands {
   }
 
   @Command(
+      name = "recover-files",
+      description = {
+        "Gets back by name the files that were uploaded or moved after the backup of a restore.",
+        "Files that were deleted since may come back too. It can be repeated."
+      })
+  void recoverFiles(
+      @Mixin ClusterOptions options,
+      @Option(
+              names = "--into",
+              paramLabel = "FOLDER",
+              defaultValue = "lost+found",
+              description = "The folder of the cluster that gets them (default: lost+found).")
+          String folder,
+      @Option(
+              names = "--in-place",
+              description = "Put each at its own path, unless a later file is there; asks first.")
+          boolean inPlace,
+      @Option(
+              names = "--discard",
+              description = "Then give up the segments, if no file was lost; asks first.")
+          boolean discard,
+      @Option(
+              names = {"-n", "--dry-run"},
+              description = "Read and list the files, and change nothing.")
+          boolean dryRun,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do it without asking.")
+          boolean yes)
+      throws StorageFailure, IOException {
+    var cluster = cluster(options);
+    if (inPlace && !dryRun) {
+      console.requireConsent(yes, "files of the backup are replaced by what was uploaded since");
+    }
+    var order = new FileRecovery.Order(folder.replaceFirst("/?$", "/"), inPlace, dryRun);
+    FileRecovery.Result result;
+    try (var bar = new ProgressBar(console.err(), options.output().isWatched(console))) {
+      var administration = cluster.administration();
+      result =
+          dryRun
+              ? administration.recoverFiles(order, bar)
+              : cluster.change(
+                  "cluster.recover-files",
+                  "cluster",
+                  "recover files " + (inPlace ? "in place" : "into " + order.folder()),
+                  () -> administration.recoverFiles(order, bar));
+    }
+    var printer = printer(options);
+    printer.document(result, () -> RecoveryText.print(result, dryRun, printer));
+    if (!result.isComplete()) {
+      throw new StorageFailure.CommandFailed(
+          "not all files can be recovered, and the segments are kept; start all datanodes and repeat, or give them up with 'lumeo cluster discard'");
+    }
+    if (discard && !dryRun && !result.segments().isEmpty()) {
+      console.requireConsent(
+          yes,
+          "%d segments are given up, with all that was not recovered from them"
+              .formatted(result.segments().size()));
+      for (var segment : result.segments()) {
+        discard(cluster, segment);
+      }
+    }
+  }
+
+  @Command(
       name = "discard",
       description =
           "Deletes extents that a restore has found, or all on a datanode that has missed it, and asks first.")
@@ -531,13 +598,16 @@ public final class ClusterCommands {
     var cluster = cluster(options);
     console.requireConsent(
         yes, RestoreText.loss(cluster.administration().restore(List.of()), found));
-    var left =
-        cluster.change(
-            "cluster.discard",
-            "cluster",
-            "discard " + found,
-            () -> cluster.administration().discard(found));
-    printer(options).done(found + " is discarded", left);
+    printer(options).done(found + " is discarded", discard(cluster, found));
+  }
+
+  private static RestoreReport discard(ChosenCluster cluster, String found)
+      throws StorageFailure, IOException {
+    return cluster.change(
+        "cluster.discard",
+        "cluster",
+        "discard " + found,
+        () -> cluster.administration().discard(found));
   }
 
   private ChosenCluster cluster(ClusterOptions options) throws StorageFailure, IOException {

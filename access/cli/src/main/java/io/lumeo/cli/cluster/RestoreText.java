@@ -53,15 +53,18 @@ final class RestoreText {
       printer.line(
           "what misses extents was deleted or rolled back since the backup, or has lost its datanodes");
     }
-    if (volumes.size() < report.volumes().size()) {
+    if (!report.heldSegments().isEmpty()) {
       printer.line(
-          "segments that may have got files since the backup, and take no more: %d; upload such files again"
-              .formatted(report.volumes().size() - volumes.size()));
+          "segments that may have got files since the backup, and are kept as they are: "
+              + String.join(" ", report.heldSegments()));
     }
     report.missingFiles().forEach(path -> printer.line("missing file: " + Words.printable(path)));
     if (!report.found().isEmpty()) {
       printer.table(report.found(), FOUND);
       printer.line("what was found is kept until 'lumeo cluster adopt' or 'lumeo cluster discard'");
+    }
+    if (!report.heldSegments().isEmpty() || !report.found().isEmpty()) {
+      printer.line("'lumeo cluster recover-files' gets back the files that were uploaded or moved");
     }
     for (var node : report.latecomers()) {
       printer.line(
@@ -82,6 +85,9 @@ final class RestoreText {
     if (report.latecomers().contains(id)) {
       return "all replicas on %s are deleted, also those that are newer than the cluster's"
           .formatted(id);
+    }
+    if (report.heldSegments().contains(id)) {
+      return "the files that %s has got since the backup can no longer be recovered".formatted(id);
     }
     return report.found().stream()
         .filter(found -> found.id().equals(id))

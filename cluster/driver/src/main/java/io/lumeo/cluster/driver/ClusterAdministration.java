@@ -4,6 +4,7 @@ import io.lumeo.cluster.backup.BackupKind;
 import io.lumeo.cluster.backup.BackupPlace;
 import io.lumeo.cluster.backup.BackupSummary;
 import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.files.FileRecovery;
 import io.lumeo.cluster.network.ApiCall;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.AdminRequest;
@@ -277,6 +278,12 @@ public final class ClusterAdministration {
     var uuid = UUID.randomUUID().toString();
     masters.call("adopt what was found", new AdminRequest.Adopt(found, uuid, name, over));
     return uuid;
+  }
+
+  /// See [FileRecovery#run].
+  public FileRecovery.Result recoverFiles(FileRecovery.Order order, Progress progress)
+      throws StorageFailure {
+    return masters.with("recover the files", client -> FileRecovery.run(client, order, progress));
   }
 
   /// See [AdminRequest.Discard]; returns what is left.

@@ -7,12 +7,15 @@ import io.lumeo.cluster.protocol.Span;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The bytes of a span that one checksum covers, and so the least that is read.
 ///
 /// @param position of its first byte in the file
 /// @param offset of its first byte in the segment
-record Chunk(long position, Segment segment, int offset, int lengthBytes, int checksum) {
+/// @param checksum null for bytes of no span, which the datanodes alone prove
+record Chunk(
+    long position, Segment segment, int offset, int lengthBytes, @Nullable Integer checksum) {
   /// Those of all spans of a page, in their order.
   static List<Chunk> of(FileRequest.Located page, Geometry geometry) {
     var chunks = new ArrayList<Chunk>();
@@ -27,6 +30,10 @@ record Chunk(long position, Segment segment, int offset, int lengthBytes, int ch
   static List<Chunk> of(FileRequest.Located page, Span span, long position, Geometry geometry) {
     var segment =
         page.segments().stream().filter(it -> it.id() == span.segment()).findAny().orElseThrow();
+    return of(segment, span, position, geometry);
+  }
+
+  static List<Chunk> of(Segment segment, Span span, long position, Geometry geometry) {
     int chunkBytes = Span.chunkBytes(geometry);
     var chunks = new ArrayList<Chunk>();
     for (int checksum : span.checksums()) {
@@ -37,12 +44,17 @@ record Chunk(long position, Segment segment, int offset, int lengthBytes, int ch
     return chunks;
   }
 
+  static Chunk unproved(Segment segment, int offset, int lengthBytes) {
+    return new Chunk(offset, segment, offset, lengthBytes, null);
+  }
+
   /// The position after its last byte.
   long end() {
     return position + lengthBytes;
   }
 
   boolean matches(MemorySegment bytes) {
-    return bytes.byteSize() == lengthBytes && Checksums.ofChunk(bytes) == checksum;
+    return bytes.byteSize() == lengthBytes
+        && (checksum == null || Checksums.ofChunk(bytes) == checksum);
   }
 }

@@ -17,12 +17,14 @@ import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.FileTotals;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.Span;
 import io.lumeo.cluster.protocol.Upload;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PushbackInputStream;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -107,7 +109,7 @@ public final class ClusterFiles implements FileStore, Closeable {
     var sorted = new TreeMap<String, String>();
     var stored =
         store(
-            path,
+            new FileName(path, sorted, 0, 0),
             body,
             expectedBytes,
             () -> {
@@ -218,11 +220,11 @@ public final class ClusterFiles implements FileStore, Closeable {
   @Override
   public Upload.Part putPart(long upload, int number, InputStream body, Supplier<String> checksum)
       throws IOException {
-    var path = existingUpload(upload).path();
+    var begun = existingUpload(upload);
     var noted = new StringBuilder();
     var stored =
         store(
-            path,
+            new FileName(begun.path(), begun.metadata(), upload, number),
             body,
             Long.MAX_VALUE,
             () -> {
@@ -381,36 +383,48 @@ public final class ClusterFiles implements FileStore, Closeable {
     return flaws;
   }
 
+  Geometry geometry() {
+    return client.geometry();
+  }
+
+  MemorySegment read(Chunk chunk) throws IOException {
+    return calls.call(() -> client.read(chunk));
+  }
+
   private record Stored(FileRequest.Changed changed, long sizeBytes, String etag) {}
 
-  /// Reads a span while the one before it is written, and the one before that is flushed.
+  /// Reads a span while the one before it is written, and the one before that is flushed. It looks
+  /// one byte ahead, so that the last span is not empty and can have the name noted.
   private Stored store(
-      String path,
+      FileName name,
       InputStream body,
       long expectedBytes,
       Supplier<Function<FileChange.Content, FileChange>> atEnd)
       throws IOException {
-    var redundancy = calls.call(() -> client.rule(path)).redundancy();
+    var redundancy = calls.call(() -> client.rule(name.path())).redundancy();
     var draft = calls.call(() -> completedFuture(client.draft()));
     var digest = Etags.digest();
     int spanBytes = Span.maxBytes(client.geometry());
     CompletableFuture<?> earlier = completedFuture(Done.DONE);
     CompletableFuture<?> appended = earlier;
     long sizeBytes = 0;
+    var in = new PushbackInputStream(body);
     try {
       while (true) {
-        var bytes = read(body, spanBytes, Math.max(expectedBytes, sizeBytes) >= spanBytes);
+        var bytes = read(in, spanBytes, Math.max(expectedBytes, sizeBytes) >= spanBytes);
         digest.update(bytes.asByteBuffer());
         sizeBytes += bytes.byteSize();
         var kept = redundancy.of(Math.max(expectedBytes, sizeBytes));
+        int next = bytes.byteSize() < spanBytes ? -1 : in.read();
         var _ = Calls.await(earlier);
-        if (bytes.byteSize() < spanBytes) {
+        if (next < 0) {
           var etag = Etags.of(digest);
           var change = atEnd.get();
           return new Stored(
-              calls.call(() -> draft.finish(bytes, kept, etag, change)), sizeBytes, etag);
+              calls.call(() -> draft.finish(bytes, kept, etag, name, change)), sizeBytes, etag);
         }
         earlier = appended;
+        in.unread(next);
         appended = calls.start(() -> draft.append(bytes, kept));
       }
     } catch (IOException | RuntimeException e) {

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.files;
 
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -9,11 +10,14 @@ import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.ReplicaLabel;
+import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.Span;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -101,13 +105,39 @@ final class Compactor {
     writer.avoid(span.segment());
     var moved =
         Surroundings.all(reads)
-            .thenCompose(_ ->
+            .thenCompose(_ -> noteBefore(span, chunks.getFirst().segment()))
+            .thenCompose(note ->
                 writer.store(
                     copy,
                     span.checksums(),
                     SegmentWriter.Turn.ALONE,
+                    note.orElse(null),
                     to -> new FileChange.MoveSpan(span.segment(), span.offset(), to)));
     return Surroundings.recover(moved.thenApply(_ -> Done.DONE), why -> skip(span, why));
+  }
+
+  /// Its name goes with a span, unless that would make the next segment sparse at once.
+  private CompletableFuture<Optional<Note>> noteBefore(Span span, Segment segment) {
+    var geometry = around.geometry();
+    int end = span.offset();
+    if (!Note.areKept(geometry) || end < Note.HEAD_BYTES + Note.TAIL_BYTES) {
+      return completedFuture(Optional.empty());
+    }
+    int most =
+        Math.min(Span.noteBytes(geometry) + span.lengthBytes() / 2, Span.chunkBytes(geometry));
+    long key = ReplicaLabel.key(Segment.volume(segment.id()));
+    return reader
+        .read(Chunk.unproved(segment, end - Note.TAIL_BYTES, Integer.BYTES))
+        .thenCompose(tail -> {
+          int length = tail.asByteBuffer().getInt();
+          return length < Note.HEAD_BYTES || length > Math.min(end, most)
+              ? completedFuture(Optional.empty())
+              : reader
+                  .read(Chunk.unproved(segment, end - length, length))
+                  .thenApply(bytes ->
+                      Note.decode(bytes.toArray(JAVA_BYTE), key, end - length, geometry)
+                          .filter(note -> !note.name().equals(FileName.NONE)));
+        });
   }
 
   /// A span that has been deleted needs no copy, and a damaged one must not hold up the others.

@@ -6,10 +6,15 @@ import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Span;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// The bytes of a file or part that is being uploaded. Nobody sees them until [#finish]; if their
 /// writer dies first, the masters drop them.
@@ -17,14 +22,18 @@ import java.util.function.Function;
 /// Calls need not wait for one another: a span travels while the one before it is flushed, and they
 /// are committed in order. After one has failed, all later ones do.
 ///
-/// For use on the loop of its [FileClient]. Bytes are on the heap, at most
-/// [io.lumeo.cluster.protocol.Span#maxBytes] a call, and must never change.
+/// For use on the loop of its [FileClient]. Bytes are on the heap, at most [Span#maxBytes] a call,
+/// and must never change.
 public final class Draft {
   private final Surroundings around;
   private final Function<Redundancy, SegmentWriter> writers;
   private final long id;
   private CompletableFuture<Done> lastWritten = completedFuture(Done.DONE);
   private CompletableFuture<?> lastCommitted = completedFuture(Done.DONE);
+
+  /// Where each span was written last.
+  private final SortedMap<Integer, Span> places = new TreeMap<>();
+
   private int spans;
   private boolean begun;
   private boolean ended;
@@ -42,7 +51,14 @@ public final class Draft {
       keep();
     }
     int index = spans++;
-    return store(bytes, redundancy, written -> new FileChange.Append(id, index, written));
+    return store(
+        bytes,
+        redundancy,
+        _ -> null,
+        written -> {
+          places.put(index, written.span());
+          return new FileChange.Append(id, index, written);
+        });
   }
 
   /// Adds the last bytes, if there are any, and makes the change that gives all of them a name.
@@ -52,6 +68,21 @@ public final class Draft {
       Redundancy redundancy,
       String etag,
       Function<FileChange.Content, FileChange> change) {
+    return finish(bytes, redundancy, etag, FileName.NONE, change);
+  }
+
+  /// The same, with a note of their name before the last bytes.
+  CompletableFuture<FileRequest.Changed> finish(
+      MemorySegment bytes,
+      Redundancy redundancy,
+      String etag,
+      FileName name,
+      Function<FileChange.Content, FileChange> change) {
+    boolean named = !name.equals(FileName.NONE);
+    if (named) {
+      // The note says where the other spans are, which is known once they are committed.
+      lastWritten = lastCommitted.thenApply(_ -> Done.DONE);
+    }
     var changed =
         bytes.byteSize() == 0
             ? lastCommitted.thenCompose(
@@ -59,6 +90,7 @@ public final class Draft {
             : store(
                 bytes,
                 redundancy,
+                checksums -> named ? note(name, etag, (int) bytes.byteSize(), checksums) : null,
                 written -> change.apply(new FileChange.Content(id, spans, written, etag)));
     return Surroundings.andFinally(changed, () -> ended = true);
   }
@@ -72,14 +104,23 @@ public final class Draft {
         : completedFuture(Done.DONE);
   }
 
+  private Note note(FileName name, String etag, int lengthBytes, List<Integer> checksums) {
+    var all = new ArrayList<>(places.values());
+    all.add(new Span(0, 0, lengthBytes, checksums));
+    return new Note(around.loop().now(), name, etag, all);
+  }
+
   private CompletableFuture<FileRequest.Changed> store(
-      MemorySegment bytes, Redundancy redundancy, Function<FileChange.Written, FileChange> change) {
+      MemorySegment bytes,
+      Redundancy redundancy,
+      Function<List<Integer>, @Nullable Note> note,
+      Function<FileChange.Written, FileChange> change) {
     var checksums = Checksums.of(bytes, around.geometry());
     var written = new CompletableFuture<Done>();
     var turn = new SegmentWriter.Turn(lastCommitted, () -> written.complete(Done.DONE));
     var committed =
-        lastWritten.thenCompose(
-            _ -> writers.apply(redundancy).store(bytes, checksums, turn, change));
+        lastWritten.thenCompose(_ ->
+            writers.apply(redundancy).store(bytes, checksums, turn, note.apply(checksums), change));
     // If it fails before it is written, the next is not even begun.
     around.loop().when(committed, _ -> written.complete(Done.DONE), written::completeExceptionally);
     lastWritten = written;

@@ -64,8 +64,12 @@ public final class Etags {
   }
 
   static String ofParts(List<Upload.Part> parts) {
+    return joined(parts.stream().map(Upload.Part::etag).toList());
+  }
+
+  static String joined(List<String> etags) {
     var digest = digest();
-    parts.forEach(part -> digest.update(HexFormat.of().parseHex(part.etag())));
-    return of(digest) + "-" + parts.size();
+    etags.forEach(etag -> digest.update(HexFormat.of().parseHex(etag)));
+    return of(digest) + "-" + etags.size();
   }
 }

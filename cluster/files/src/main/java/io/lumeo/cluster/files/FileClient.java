@@ -11,6 +11,7 @@ import io.lumeo.cluster.protocol.Network;
 import io.lumeo.cluster.protocol.Redundancy;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.lang.foreign.MemorySegment;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -108,6 +109,10 @@ public final class FileClient {
 
   public void stop() {
     stopped = true;
+  }
+
+  CompletableFuture<MemorySegment> read(Chunk chunk) {
+    return reader.read(chunk);
   }
 
   EventLoop loop() {

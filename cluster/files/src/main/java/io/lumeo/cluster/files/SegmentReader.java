@@ -25,6 +25,10 @@ import java.util.stream.Collectors;
 final class SegmentReader {
   private static final String WRONG_BYTES = "not the bytes that were uploaded";
 
+  /// For when every datanode answers that it has no replica.
+  private static final String GONE =
+      "they are gone, as when the file was deleted or moved after the backup that the masters were restored from; see lumeo cluster restore";
+
   private final Surroundings around;
   private final CodedReader coded;
 
@@ -41,7 +45,7 @@ final class SegmentReader {
   CompletableFuture<MemorySegment> read(Chunk chunk) {
     var stripe = chunk.segment().stripe();
     return stripe == null
-        ? read(chunk, inOrder(chunk), new ArrayList<>())
+        ? read(chunk, inOrder(chunk), new ArrayList<>(), true)
         : coded.read(chunk, stripe);
   }
 
@@ -68,15 +72,17 @@ final class SegmentReader {
     return Surroundings.all(reads).thenApply(_ -> flaws);
   }
 
-  private CompletableFuture<MemorySegment> read(Chunk chunk, List<Replica> rest, List<Flaw> flaws) {
+  private CompletableFuture<MemorySegment> read(
+      Chunk chunk, List<Replica> rest, List<Flaw> flaws, boolean gone) {
     if (rest.isEmpty()) {
-      return failedFuture(unreadable(chunk, flaws));
+      return failedFuture(unreadable(chunk, flaws, gone));
     }
     return Surroundings.recover(
         read(chunk, rest.getFirst()),
         failure -> {
           flaws.add(flaw(chunk, rest.getFirst(), failure));
-          return read(chunk, rest.subList(1, rest.size()), flaws);
+          return read(
+              chunk, rest.subList(1, rest.size()), flaws, gone && failure.code() == Code.NOT_FOUND);
         });
   }
 
@@ -117,7 +123,7 @@ final class SegmentReader {
     return replicas;
   }
 
-  private static ClusterException unreadable(Chunk chunk, List<Flaw> flaws) {
+  private static ClusterException unreadable(Chunk chunk, List<Flaw> flaws, boolean gone) {
     boolean damaged = !flaws.isEmpty() && flaws.stream().allMatch(Flaw::damaged);
     return new ClusterException(
         damaged ? Code.DAMAGED : Code.FAILED,
@@ -128,7 +134,7 @@ final class SegmentReader {
                 flaws.stream()
                     .map(flaw -> flaw.node() + ": " + flaw.problem())
                     .collect(Collectors.joining("; ")),
-                damaged ? "upload the file again" : "start one of these datanodes"));
+                damaged ? "upload the file again" : gone ? GONE : "start one of these datanodes"));
   }
 
   private static Flaw flaw(Chunk chunk, Replica replica, ClusterException failure) {

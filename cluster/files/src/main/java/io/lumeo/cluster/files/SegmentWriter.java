@@ -12,10 +12,12 @@ import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.Span;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -83,12 +85,14 @@ final class SegmentWriter {
   /// Writes and flushes a span, and then makes the change that refers to it.
   ///
   /// @param bytes on the heap, at most [Span#maxBytes]; they must never change
+  /// @param named what is to be noted before them, if they end a file or part
   CompletableFuture<FileRequest.Changed> store(
       MemorySegment bytes,
       List<Integer> checksums,
       Turn turn,
+      @Nullable Note named,
       Function<FileChange.Written, FileChange> change) {
-    return new Storing(bytes, checksums, turn, change).begin();
+    return new Storing(bytes, checksums, turn, noteFor(bytes, checksums, named), change).begin();
   }
 
   /// Gives its segment back, for another writer to go on with.
@@ -107,23 +111,42 @@ final class SegmentWriter {
     }
   }
 
+  /// A full span does without one if it can, and so begins at a block.
+  private @Nullable Note noteFor(
+      MemorySegment bytes, List<Integer> checksums, @Nullable Note named) {
+    int maxBytes = Span.maxBytes(around.geometry());
+    if (!Note.areKept(around.geometry())) {
+      return null;
+    } else if (named != null && named.sizeBytes() <= maxBytes) {
+      return named;
+    }
+    return bytes.byteSize() == maxBytes && !Note.isMimickedIn(bytes)
+        ? null
+        : Note.nameless((int) bytes.byteSize(), checksums);
+  }
+
   /// One span on its way.
   private final class Storing {
     private final MemorySegment bytes;
     private final List<Integer> checksums;
     private final Turn turn;
     private final Function<FileChange.Written, FileChange> change;
+    private final @Nullable Note note;
+    private final int noteBytes;
     private int failures;
 
     Storing(
         MemorySegment bytes,
         List<Integer> checksums,
         Turn turn,
+        @Nullable Note note,
         Function<FileChange.Written, FileChange> change) {
       this.bytes = bytes;
       this.checksums = checksums;
       this.turn = turn;
       this.change = change;
+      this.note = note;
+      noteBytes = note == null ? 0 : note.sizeBytes();
     }
 
     CompletableFuture<FileRequest.Changed> begin() {
@@ -151,6 +174,9 @@ final class SegmentWriter {
 
     /// The spans of large files begin at a block, so that datanodes write whole ones.
     private int offsetIn(Held held) {
+      if (note != null) {
+        return (int) Math.ceilDiv(held.endBytes, Note.ALIGNMENT) * Note.ALIGNMENT + noteBytes;
+      }
       long unit =
           bytes.byteSize() == Span.maxBytes(around.geometry()) ? around.geometry().blockBytes() : 1;
       return Math.toIntExact(Math.ceilDiv(held.endBytes, unit) * unit);
@@ -158,7 +184,7 @@ final class SegmentWriter {
 
     private CompletableFuture<Done> write(Held held, int offset) {
       boolean small = checksums.size() == 1;
-      var written = held.volume.write(offset, bytes, small);
+      var written = held.volume.write(offset - noteBytes, withNote(held, offset), small);
       return around.within(
           around.timings().lease().multipliedBy(20),
           "the datanodes do not take the bytes; lumeo cluster status tells why",
@@ -170,6 +196,16 @@ final class SegmentWriter {
       var flushed = held.volume.flush();
       turn.whenWritten().run();
       return flushed;
+    }
+
+    private MemorySegment withNote(Held held, int offset) {
+      if (note == null) {
+        return bytes;
+      }
+      var encoded = note.encode(ReplicaLabel.key(Segment.volume(held.id)), offset - noteBytes);
+      var both = MemorySegment.ofArray(Arrays.copyOf(encoded, noteBytes + (int) bytes.byteSize()));
+      both.asSlice(noteBytes).copyFrom(bytes);
+      return both;
     }
 
     private CompletableFuture<FileRequest.Changed> commit(Held held, int offset) {

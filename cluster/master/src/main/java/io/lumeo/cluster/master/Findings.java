@@ -14,6 +14,7 @@ import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.RestoreReport;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -82,14 +83,19 @@ final class Findings {
   }
 
   Stream<String> attention() {
-    int count = state.foundExtents();
-    return Stream.concat(
-        latecomers.keySet().stream().map(Findings::keptOut),
-        count == 0
-            ? Stream.of()
-            : Stream.of(
-                "a restore has found %d extents that belong to no volume; lumeo cluster restore lists them"
-                    .formatted(count)));
+    var lines = new ArrayList<String>();
+    latecomers.keySet().forEach(node -> lines.add(keptOut(node)));
+    if (state.foundExtents() > 0) {
+      lines.add(
+          "a restore has found %d extents that belong to no volume; lumeo cluster restore lists them"
+              .formatted(state.foundExtents()));
+    }
+    if (state.files().heldSegments() > 0) {
+      lines.add(
+          "a restore keeps %d segments that may have files newer than its backup; lumeo cluster recover-files gets them back"
+              .formatted(state.files().heldSegments()));
+    }
+    return lines.stream();
   }
 
   private CompletableFuture<Done> empty(DatanodeStatus status) {

@@ -26,8 +26,7 @@ final class BackupRules {
       case Command.LoadState part -> load(part);
       case Command.Admit(var node) -> backups.admitted.add(node);
       case Command.AdoptFound adoption -> new FoundExtents(tables).adopt(adoption);
-      case Command.DiscardFound(var group) ->
-          backups.found.values().removeIf(found -> found.group().equals(group));
+      case Command.DiscardFound(var group) -> backups.discard(group);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.metadata;
 
 import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.cluster.protocol.Segment;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,9 +41,16 @@ final class BackupTables {
     return pid <= heldPid || (extent != null && extent.nodes().contains(node));
   }
 
-  /// Whether the restore has told of the volume of this name.
-  boolean hasChanged(String volume) {
-    return changed.stream().anyMatch(it -> it.name().equals(volume));
+  /// Whether the restore has told that a segment may have files that the masters do not know. Until
+  /// the operator discards those, it is not written, compacted, coded or deleted.
+  boolean holds(SegmentRow segment) {
+    return !changed.isEmpty()
+        && changed.contains(new RestoreReport.Changed(segment.volume(), 1, 0));
+  }
+
+  void discard(String id) {
+    found.values().removeIf(extent -> extent.group().equals(id));
+    changed.removeIf(it -> Segment.isHidden(id) && it.name().equals(id));
   }
 
   /// The found extents by [FoundExtent#group].

@@ -30,8 +30,9 @@ public final class FileState {
   /// A segment that may get more spans.
   ///
   /// @param busy whether it has a lease, or is being recovered after one
+  /// @param empty whether it has no span, and is not [held][#heldSegments]
   /// @param sparse whether it is empty or mostly garbage
-  /// @param full also if a restore has found that it may have bytes beyond its end
+  /// @param full also if it is [held][#heldSegments]
   /// @param writtenAt when it last got a span
   public record Unsealed(
       Segment segment,
@@ -112,10 +113,10 @@ public final class FileState {
   /// Visits all segments.
   public FileTotals totals() {
     long liveBytes = 0;
-    long endBytes = 0;
+    long garbageBytes = 0;
     for (var segment : files.segments.values()) {
       liveBytes += segment.liveBytes;
-      endBytes += segment.endBytes;
+      garbageBytes += segment.garbageBytes(tables.geometry);
     }
     return new FileTotals(
         files.current.size(),
@@ -124,8 +125,8 @@ public final class FileState {
         files.uploads.size() + files.drafts.size(),
         files.segments.size(),
         liveBytes,
-        endBytes - liveBytes,
-        files.sparse.size(),
+        garbageBytes,
+        files.sparse.values().stream().filter(row -> !tables.backups.holds(row)).count(),
         files.memoryBytes);
   }
 
@@ -194,12 +195,19 @@ public final class FileState {
     return files.unsealed.values().stream().map(this::describe).toList();
   }
 
-  /// The sealed segments that are sparse: those without a span, or those with.
+  /// The sealed segments that are sparse and not [held][#heldSegments]: those without a span, or
+  /// those with.
   public List<Long> sparse(boolean empty) {
     return files.sparse.values().stream()
-        .filter(row -> row.spans.isEmpty() == empty)
+        .filter(row -> row.spans.isEmpty() == empty && !tables.backups.holds(row))
         .map(row -> row.id)
         .toList();
+  }
+
+  /// How many may have files that were uploaded since the backup from which the masters were
+  /// restored. Their bytes stay as they are.
+  public long heldSegments() {
+    return tables.backups.changed.stream().filter(it -> Segment.isHidden(it.name())).count();
   }
 
   // Garbage
@@ -247,9 +255,9 @@ public final class FileState {
     return new Unsealed(
         view(row),
         tables.leases.containsKey(row.volume()) || !volume(row).active.isEmpty(),
-        row.spans.isEmpty(),
+        row.spans.isEmpty() && !tables.backups.holds(row),
         row.isSparse(tables.geometry),
-        row.isFull(tables.geometry) || tables.backups.hasChanged(row.volume()),
+        row.isFull(tables.geometry) || tables.backups.holds(row),
         row.writtenAt);
   }
 

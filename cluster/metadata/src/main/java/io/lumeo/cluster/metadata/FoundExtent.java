@@ -3,7 +3,6 @@ package io.lumeo.cluster.metadata;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import java.util.Collection;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.TreeMap;
 
@@ -24,14 +23,8 @@ record FoundExtent(
         newest.nodes());
   }
 
-  /// The same for all extents that were written to one volume between two rollbacks.
-  static String group(long volumeKey, long branch) {
-    return HexFormat.of().toHexDigits(volumeKey).substring(3)
-        + (branch == 0 ? "" : branch == ReplicaLabel.FRAGMENT ? "-coded" : "-" + branch);
-  }
-
   String group() {
-    return group(label.volume(), label.branch());
+    return label.group();
   }
 
   /// For each slot the one that was written last. A child is younger than its parent's last

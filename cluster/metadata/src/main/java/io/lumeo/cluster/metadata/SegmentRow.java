@@ -57,9 +57,14 @@ final class SegmentRow {
     return index < spans.size() && spans.get(index).offset == offset ? spans.get(index) : null;
   }
 
+  /// Leaves room for a note before each span.
+  long garbageBytes(Geometry geometry) {
+    return Math.max(0, endBytes - liveBytes - (long) spans.size() * Span.noteBytes(geometry));
+  }
+
   /// Whether it is empty, or at least half of it and a block are garbage.
   boolean isSparse(Geometry geometry) {
-    return spans.isEmpty() || endBytes - liveBytes >= Math.max(liveBytes, geometry.blockBytes());
+    return spans.isEmpty() || garbageBytes(geometry) >= Math.max(liveBytes, geometry.blockBytes());
   }
 
   boolean isFull(Geometry geometry) {

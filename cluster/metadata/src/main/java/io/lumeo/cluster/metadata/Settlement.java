@@ -43,6 +43,9 @@ public final class Settlement {
 
   private final Set<Long> missing = new TreeSet<>();
 
+  /// The segments that may have files beyond the end that the backup knows.
+  private final Set<SegmentRow> held = new HashSet<>();
+
   private Settlement(Tables tables, Census census) {
     this.tables = tables;
     this.census = census;
@@ -66,6 +69,7 @@ public final class Settlement {
     tables.decision = Math.max(tables.decision, census.highestDecision()) + DECISION_LEAP + chance;
     tables.lastPid = Math.max(tables.lastPid, census.highestPid()) + PID_LEAP;
     tables.volumeChanges = tables.decision;
+    tables.files.segments.values().stream().filter(tables.backups::holds).forEach(held::add);
     tables.backups = new BackupTables();
     tables.backups.restoredAt = at;
     endLeasesAndTokens();
@@ -180,7 +184,7 @@ public final class Settlement {
     var groups = tables.backups.groups();
     var adoptions = new ArrayList<Adoption>();
     for (var row : List.copyOf(tables.volumes.values())) {
-      var group = groups.get(FoundExtent.group(ReplicaLabel.key(row.uuid()), row.branch));
+      var group = groups.get(ReplicaLabel.group(ReplicaLabel.key(row.uuid()), row.branch));
       if (group != null && !row.volume.snapshot()) {
         grow(row, FoundExtent.sizeBytes(group));
         FoundExtent.newestOfEachSlot(group).stream()
@@ -221,14 +225,18 @@ public final class Settlement {
     for (var segment : tables.files.segments.values()) {
       var row = requireNonNull(tables.volumes.get(segment.volume()));
       var group =
-          groups.get(FoundExtent.group(ReplicaLabel.key(row.uuid()), ReplicaLabel.FRAGMENT));
+          groups.get(ReplicaLabel.group(ReplicaLabel.key(row.uuid()), ReplicaLabel.FRAGMENT));
       var original = row.slots[0];
+      boolean wasSealed = segment.sealedAt != null;
       if (group != null
           && row.lineage.stripe == null
           && missing.contains(original.pid)
           && new FoundStripes(tables).replace(segment, group)) {
         tables.forget(original);
         missing.remove(original.pid);
+        if (!wasSealed) {
+          held.add(segment);
+        }
       }
     }
   }
@@ -292,12 +300,12 @@ public final class Settlement {
   }
 
   /// One that was open at the backup or since may have bytes beyond the end that the backup knows.
-  /// Once it is told of, it counts as full: no writer gets it, and it is sealed when it is
-  /// recovered.
+  /// Once it is told of, it is [held][BackupTables#holds].
   private void tellOfSegments() {
-    for (var segment : tables.files.unsealed.values()) {
+    for (var segment : tables.files.segments.values()) {
       var row = requireNonNull(tables.volumes.get(segment.volume()));
-      if (row.slots[0].phase.needsRecovery()) {
+      boolean wasOpen = segment.sealedAt == null && row.slots[0].phase.needsRecovery();
+      if (wasOpen || (held.contains(segment) && !isGone(row))) {
         tables.backups.changed.add(new RestoreReport.Changed(segment.volume(), 1, 0));
       }
     }

@@ -81,10 +81,11 @@ public final class StripeQueries {
     var _ = new Stripes(tables).plan(command);
   }
 
-  /// A sparse one is about to be compacted.
+  /// A sparse one is about to be compacted, and a held one would lose what lies beyond its end.
   private boolean isDue(SegmentRow segment, Redundancy.Coding coding, Instant now) {
     return segment.sealedAt != null
         && !segment.isSparse(tables.geometry)
+        && !tables.backups.holds(segment)
         && Duration.between(segment.sealedAt, now).compareTo(coding.after()) >= 0
         && Objects.requireNonNull(tables.volumes.get(segment.volume())).lineage.stripe == null
         && !tables.volumes.containsKey(StripeRow.UNFINISHED + segment.volume());

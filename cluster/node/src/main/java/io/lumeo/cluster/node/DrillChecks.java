@@ -56,8 +56,10 @@ record DrillChecks(DataBackup backup, ClusterState saved, AdminClient admin, Pro
     }
   }
 
+  /// A segment that an earlier restore holds is still held.
   void requireNothingAmiss(RestoreReport report) throws StorageException {
-    require(report.volumes().isEmpty(), "volumes differ from the state: " + report.volumes());
+    var differing = report.volumes().stream().filter(it -> !Segment.isHidden(it.name())).toList();
+    require(differing.isEmpty(), "volumes differ from the state: " + differing);
     require(report.missingFiles().isEmpty(), "files are missing: " + report.missingFiles());
     require(report.found().isEmpty(), "extents belong to no volume: " + report.found());
   }

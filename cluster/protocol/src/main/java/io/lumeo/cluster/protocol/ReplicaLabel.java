@@ -1,6 +1,7 @@
 package io.lumeo.cluster.protocol;
 
 import io.lumeo.storage.Sha256;
+import java.util.HexFormat;
 
 /// For whom a replica was last opened. A datanode only keeps it; masters that are restored from a
 /// backup learn from it where an extent belongs that was made since.
@@ -13,6 +14,17 @@ public record ReplicaLabel(long volume, long branch, int slot, long sizeBytes) {
   /// The branch of a fragment. Its slot is its number, and the size is what was coded of the
   /// volume.
   public static final long FRAGMENT = -1;
+
+  /// The same for all extents that were written to one volume between two rollbacks.
+  public static String group(long volumeKey, long branch) {
+    return HexFormat.of().toHexDigits(volumeKey).substring(3)
+        + (branch == 0 ? "" : branch == FRAGMENT ? "-coded" : "-" + branch);
+  }
+
+  /// What a restore calls it, if it is [found][RestoreReport.Found].
+  public String group() {
+    return group(volume, branch);
+  }
 
   /// Stands for a uuid, for which a replica's header has no room: 52 bits of its SHA-256.
   public static long key(String uuid) {

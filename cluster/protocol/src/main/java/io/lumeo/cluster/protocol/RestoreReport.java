@@ -25,6 +25,12 @@ public record RestoreReport(
     List<String> latecomers,
     List<String> suspendedKeys) {
 
+  /// The volumes of the segments that may have got files since the backup. Each stays as it is
+  /// until it is discarded, which gives up only those files.
+  public List<String> heldSegments() {
+    return volumes.stream().map(Changed::name).filter(Segment::isHidden).toList();
+  }
+
   /// A volume or snapshot of the backup, or the hidden volume of a [Segment].
   ///
   /// @param newerExtents those that were written since, and are taken as the datanodes have them

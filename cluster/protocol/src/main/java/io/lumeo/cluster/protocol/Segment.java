@@ -10,10 +10,16 @@ import org.jspecify.annotations.Nullable;
 public record Segment(
     long id, int endBytes, Redundancy redundancy, Slot slot, @Nullable Stripe stripe) {
   private static final String HIDDEN = "~";
+  private static final String VOLUME = HIDDEN + "segment-";
 
   /// The uuid and the name of a segment's volume.
   public static String volume(long id) {
-    return HIDDEN + "segment-" + id;
+    return VOLUME + id;
+  }
+
+  /// The id of the segment that has this [#volume].
+  public static long id(String volume) {
+    return Long.parseLong(volume.substring(VOLUME.length()));
   }
 
   /// Whether a volume of this name or uuid is the cluster's own: not listed, served or changed.

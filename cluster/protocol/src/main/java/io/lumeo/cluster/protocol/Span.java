@@ -11,6 +11,12 @@ public record Span(long segment, int offset, int lengthBytes, List<Integer> chec
     return Math.min(32, geometry.extentBlocks() / 2) * geometry.blockBytes();
   }
 
+  /// How much before each span is not counted as garbage, because the writer's note of whose bytes
+  /// they are stands there: 512 bytes in a real cluster. With 0 there are no notes.
+  public static int noteBytes(Geometry geometry) {
+    return geometry.blockBytes() / 512;
+  }
+
   /// What one checksum covers: 1 MiB in a real cluster.
   public static int chunkBytes(Geometry geometry) {
     return maxBytes(geometry) / 8;

@@ -1,0 +1,40 @@
+package io.lumeo.cli.cluster;
+
+import io.lumeo.cli.Printer;
+import io.lumeo.cli.Printer.Column;
+import io.lumeo.cluster.files.FileRecovery;
+import io.lumeo.cluster.files.RecoveredFile;
+import io.lumeo.storage.Words;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+
+/// A recovery of files in words.
+final class RecoveryText {
+  private RecoveryText() {}
+
+  static void print(FileRecovery.Result result, boolean dryRun, Printer printer) {
+    if (result.files().isEmpty()) {
+      printer.line("the datanodes name no file that was uploaded or moved since the backup");
+    } else {
+      printer.table(
+          result.files(),
+          List.of(
+              Column.text("FILE", file -> Printer.oneLine(file.path())),
+              Column.number("SIZE", file -> Words.bytes(file.sizeBytes())),
+              Column.text("UPLOADED", it -> it.uploadedAt().truncatedTo(ChronoUnit.SECONDS)),
+              Column.text("IS", file -> Printer.oneLine(meaning(file, dryRun)))));
+    }
+    result.problems().forEach(problem -> printer.line(Printer.oneLine(problem)));
+  }
+
+  private static String meaning(RecoveredFile file, boolean dryRun) {
+    var as = file.storedAs().equals(file.path()) ? "" : " as " + file.storedAs();
+    var toBe = dryRun ? "to be " : "";
+    return switch (file.state()) {
+      case PRESENT -> "there already" + as;
+      case RECOVERED -> toBe + "recovered" + as;
+      case JOINED -> toBe + "joined from parts" + as + "; its end may be missing";
+      case LOST -> "lost: " + file.problem();
+    };
+  }
+}

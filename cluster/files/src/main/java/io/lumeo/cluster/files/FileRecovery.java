@@ -1,0 +1,218 @@
+package io.lumeo.cluster.files;
+
+import io.lumeo.cluster.files.LostSegments.Lost;
+import io.lumeo.cluster.files.NoteScan.Noted;
+import io.lumeo.cluster.files.RecoveredFile.State;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.FileHealth;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.storage.Progress;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// Gets back the files that masters from a backup do not know, or not where they are now, by the
+/// notes in the segments. It only reads those, and uploads the files anew, so it can be repeated.
+public final class FileRecovery {
+  /// What to do.
+  ///
+  /// @param folder gets the files under their paths; it ends with a slash
+  /// @param inPlace whether a file goes to its own path instead, unless something later is there
+  /// @param dryRun whether to read and prove the files without storing them
+  public record Order(String folder, boolean inPlace, boolean dryRun) {}
+
+  /// What was done.
+  ///
+  /// @param files ascending by path
+  /// @param segments those in the report of the restore that are known to be segments of files
+  /// @param problems one for each segment that could not be read to its end
+  public record Result(List<RecoveredFile> files, List<String> segments, List<String> problems) {
+    /// Whether the segments hold no file that was found and is not stored.
+    public boolean isComplete() {
+      return problems.isEmpty() && files.stream().noneMatch(it -> it.state() == State.LOST);
+    }
+  }
+
+  /// The latest upload of a path at once, or one upload in parts.
+  private record Version(List<Noted> parts) {
+    FileName name() {
+      return parts.getFirst().note().name();
+    }
+
+    boolean isInParts() {
+      return name().upload() != 0;
+    }
+
+    Instant at() {
+      return parts.stream().map(it -> it.note().at()).max(Comparator.naturalOrder()).orElseThrow();
+    }
+
+    long sizeBytes() {
+      return parts.stream().mapToLong(it -> it.note().fileBytes()).sum();
+    }
+
+    String etag() {
+      var etags = parts.stream().map(it -> it.note().etag()).toList();
+      return isInParts() ? Etags.joined(etags) : etags.getFirst();
+    }
+  }
+
+  private record Key(String path, long upload) {
+    static final Comparator<Key> ORDER =
+        Comparator.comparing(Key::path).thenComparingLong(Key::upload);
+  }
+
+  private final AdminClient admin;
+  private final ClusterFiles files;
+  private final Order order;
+  private final RestoreReport report;
+
+  private FileRecovery(AdminClient admin, ClusterFiles files, Order order) throws IOException {
+    this.admin = admin;
+    this.files = files;
+    this.order = order;
+    report = admin.call(new AdminRequest.Restore(List.of()));
+  }
+
+  /// Reads all that may hold such files, which takes as long as a download of it.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if the masters were not restored, `BUSY` while they are
+  ///   being
+  public static Result run(AdminClient admin, Order order, Progress progress) throws IOException {
+    try (var files = ClusterFiles.open(admin)) {
+      return new FileRecovery(admin, files, order).run(progress);
+    }
+  }
+
+  private Result run(Progress progress) throws IOException {
+    var all = LostSegments.find(admin, report);
+    var scan = new NoteScan(files.geometry(), files::read);
+    var problems = scanAll(all, scan, progress);
+    var spans = new LostSpans(admin, files, all, scan);
+    var versions = versions(scan.notes());
+    var done = new ArrayList<RecoveredFile>();
+    for (var version : versions) {
+      progress.report("recover the files", done.size(), versions.size());
+      done.add(recover(version, spans));
+    }
+    var segments = new TreeSet<>(report.heldSegments());
+    scan.notes().forEach(noted -> segments.add(noted.place().lost().id()));
+    segments.addAll(spans.used());
+    return new Result(done, List.copyOf(segments), problems);
+  }
+
+  private static List<String> scanAll(List<Lost> all, NoteScan scan, Progress progress)
+      throws IOException {
+    var problems = new ArrayList<String>();
+    int done = 0;
+    for (var lost : all) {
+      progress.report("read the segments", done++, all.size());
+      try {
+        scan.scan(lost);
+      } catch (ClusterException e) {
+        problems.add("%s is not read to its end: %s".formatted(lost.id(), e.getMessage()));
+      }
+    }
+    return problems;
+  }
+
+  /// Of equal notes the last is taken: the others are of writes that were tried before it.
+  private static List<Version> versions(Collection<Noted> notes) {
+    var uploads = new TreeMap<Key, TreeMap<Integer, Noted>>(Key.ORDER);
+    for (var noted : notes) {
+      var name = noted.note().name();
+      uploads
+          .computeIfAbsent(new Key(name.path(), name.upload()), _ -> new TreeMap<>())
+          .merge(
+              name.part(),
+              noted,
+              (one, other) -> one.note().at().isAfter(other.note().at()) ? one : other);
+    }
+    return uploads.values().stream().map(it -> new Version(List.copyOf(it.values()))).toList();
+  }
+
+  private RecoveredFile recover(Version version, LostSpans spans) throws IOException {
+    var path = version.name().path();
+    var there = files.head(path);
+    if (there.isPresent() && there.get().etag().equals(version.etag()) && isReadable(there.get())) {
+      return told(version, State.PRESENT, path, "");
+    }
+    boolean inPlace = order.inPlace() && !version.isInParts() && mayReplace(version, there);
+    var parts = version.isInParts() ? "upload-%d/".formatted(version.name().upload()) : "";
+    var target = inPlace ? path : order.folder() + parts + path;
+    try {
+      if (!inPlace && files.head(target).filter(it -> isCopy(it, version)).isPresent()) {
+        return told(version, State.PRESENT, target, "");
+      }
+      store(version, spans, target, inPlace ? unchanged(there) : new Precondition.Absent());
+      return told(version, version.isInParts() ? State.JOINED : State.RECOVERED, target, "");
+    } catch (ClusterException e) {
+      if (e.code() == Code.UNREACHABLE || e.code() == Code.NOT_LEADER) {
+        throw e;
+      }
+      return told(version, State.LOST, "", String.valueOf(e.getMessage()));
+    }
+  }
+
+  private void store(Version version, LostSpans spans, String target, Precondition precondition)
+      throws IOException {
+    if (version.isInParts()
+        && version.parts().getLast().note().name().part() != version.parts().size()) {
+      throw new ClusterException(Code.NOT_FOUND, "parts of its upload are missing");
+    }
+    var bytes = spans.read(version.parts());
+    try (var in = version.isInParts() ? bytes : Etags.expecting(version.etag(), bytes)) {
+      if (order.dryRun()) {
+        in.transferTo(OutputStream.nullOutputStream());
+      } else {
+        files.put(target, in, version.sizeBytes(), version.name().metadata(), precondition);
+      }
+    }
+  }
+
+  private boolean isReadable(FileVersion file) throws IOException {
+    return !(report.missingFiles().contains(file.path()) && isOfTheBackup(file))
+        && admin.call(new FileRequest.GetHealth(file.id())).state() != FileHealth.State.UNAVAILABLE;
+  }
+
+  private boolean isOfTheBackup(FileVersion file) {
+    var restoredAt = report.finishedAt();
+    return restoredAt == null || file.modifiedAt().isBefore(restoredAt);
+  }
+
+  private static boolean mayReplace(Version version, Optional<FileVersion> there) {
+    return there.stream()
+        .allMatch(it -> it.etag().equals(version.etag()) || it.modifiedAt().isBefore(version.at()));
+  }
+
+  /// Joined parts have another etag than their upload would have had.
+  private static boolean isCopy(FileVersion file, Version version) {
+    return file.sizeBytes() == version.sizeBytes()
+        && (version.isInParts() || file.etag().equals(version.etag()));
+  }
+
+  private static Precondition unchanged(Optional<FileVersion> there) {
+    return there
+        .filter(file -> !file.deleteMarker())
+        .<Precondition>map(file -> new Precondition.HasEtag(file.etag()))
+        .orElseGet(Precondition.Absent::new);
+  }
+
+  private static RecoveredFile told(Version version, State state, String target, String problem) {
+    return new RecoveredFile(
+        version.name().path(), version.sizeBytes(), version.at(), state, target, problem);
+  }
+}

@@ -1,0 +1,202 @@
+package io.lumeo.cluster.files;
+
+import static java.util.Objects.requireNonNull;
+
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
+import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Replica;
+import io.lumeo.cluster.protocol.ReplicaLabel;
+import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.cluster.protocol.Segment;
+import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.cluster.protocol.Stripe;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/// Finds where restored masters have bytes of files that they do not know: beyond the ends of their
+/// segments, and in found extents. For one thread.
+final class LostSegments {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final int PAGE = 1000;
+
+  /// What may be a segment.
+  ///
+  /// @param id as the report of the restore has it
+  /// @param key the [ReplicaLabel#key] of its volume
+  /// @param segment the masters know no span after its end
+  /// @param sizeBytes nothing was written from here on
+  record Lost(String id, long key, Segment segment, int sizeBytes) {}
+
+  private record Holding(Replica replica, ReplicaReport report, ReplicaLabel label) {}
+
+  private final AdminClient admin;
+  private final ClusterStatus status;
+
+  /// By [ReplicaLabel#group].
+  private final Map<String, List<Holding>> holdings = new HashMap<>();
+
+  private LostSegments(AdminClient admin) throws IOException {
+    this.admin = admin;
+    status = admin.call(new AdminRequest.Status(false));
+  }
+
+  static List<Lost> find(AdminClient admin, RestoreReport report) throws IOException {
+    return new LostSegments(admin).of(report);
+  }
+
+  /// A segment that the masters have, as they have it.
+  static Optional<Segment> known(AdminClient admin, long id) throws IOException {
+    try {
+      // Nobody is offered a segment that is held or sealed, so this only asks.
+      return Optional.of(admin.call(new FileRequest.BeginAppending(id)));
+    } catch (ClusterException e) {
+      if (e.code() != ClusterException.Code.LEASE_LOST) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+  }
+
+  private List<Lost> of(RestoreReport report) throws IOException {
+    var all = new ArrayList<Lost>();
+    for (var name : report.heldSegments()) {
+      var segment = known(admin, Segment.id(name));
+      if (segment.isPresent()) {
+        all.add(lost(name, ReplicaLabel.key(name), segment.get()));
+      }
+    }
+    for (var found : report.found()) {
+      holdings.put(found.id(), new ArrayList<>());
+    }
+    for (var datanode : status.datanodes()) {
+      if (datanode.up() && !holdings.isEmpty()) {
+        list(datanode.status());
+      }
+    }
+    for (var found : report.found()) {
+      var group = requireNonNull(holdings.get(found.id()));
+      for (var segment : group.isEmpty() ? List.<Segment>of() : readings(found, group)) {
+        all.add(lost(found.id(), group.getFirst().label().volume(), segment));
+      }
+    }
+    return all;
+  }
+
+  private void list(DatanodeStatus node) throws IOException {
+    var replica = new Replica(node.node(), node.address(), node.host(), false);
+    for (long after = 0; ; ) {
+      var request = new DatanodeRequest.ListReplicas(node.incarnation(), 0, after, PAGE);
+      var page = admin.call(node.address(), request, TIMEOUT).replicas();
+      for (var report : page) {
+        var label = report.label();
+        var group = label == null ? null : holdings.get(label.group());
+        if (label != null && group != null && report.state() != ReplicaState.SYNCING) {
+          group.add(new Holding(replica, report, label));
+        }
+      }
+      if (page.size() < PAGE) {
+        return;
+      }
+      after = page.getLast().pid();
+    }
+  }
+
+  private List<Segment> readings(RestoreReport.Found found, List<Holding> group)
+      throws IOException {
+    return switch (found.kind()) {
+      case NEW_VOLUME ->
+          found.sizeBytes() == status.geometry().extentBytes()
+              ? List.of(new Segment(0, 0, Redundancy.DEFAULT, newest(0, group), null))
+              : List.of();
+      case FRAGMENTS -> stripes(group);
+      case EARLIER_CONTENT, ROLLED_BACK -> List.of();
+    };
+  }
+
+  /// Fragments do not say how many of them hold data, so each coding of the rules is tried. Of
+  /// several attempts at coding only the last can have been finished.
+  private List<Segment> stripes(List<Holding> group) throws IOException {
+    long first = group.stream().mapToLong(LostSegments::firstPid).max().orElseThrow();
+    var last = group.stream().filter(it -> firstPid(it) == first).toList();
+    int blocks = (int) (last.getFirst().label().sizeBytes() / status.geometry().blockBytes());
+    return admin.call(new FileRequest.ListRules()).rules().stream()
+        .map(rule -> rule.redundancy().coding())
+        .filter(Objects::nonNull)
+        .map(coding ->
+            new Stripe(
+                coding.data(),
+                blocks,
+                IntStream.range(0, coding.data() + coding.parity())
+                    .mapToObj(number -> newest(number, last))
+                    .toList(),
+                null))
+        .filter(stripe -> last.stream().allMatch(it -> it.label().slot() < count(stripe)))
+        .filter(stripe -> present(stripe) >= stripe.data())
+        .distinct()
+        .map(stripe -> new Segment(0, 0, Redundancy.DEFAULT, stripe.fragments().getFirst(), stripe))
+        .toList();
+  }
+
+  private static int count(Stripe stripe) {
+    return stripe.fragments().size();
+  }
+
+  private static long present(Stripe stripe) {
+    return stripe.fragments().stream().filter(it -> !it.current().isEmpty()).count();
+  }
+
+  private static long firstPid(Holding fragment) {
+    return fragment.report().pid() - fragment.label().slot();
+  }
+
+  /// It has no replica if the group has none of this slot.
+  private static Slot newest(int slot, List<Holding> group) {
+    var all = group.stream().filter(it -> it.label().slot() == slot).toList();
+    var newest =
+        all.stream().map(Holding::report).max(Comparator.comparingLong(ReplicaReport::generation));
+    long pid = newest.map(ReplicaReport::pid).orElse(0L);
+    long generation = newest.map(ReplicaReport::generation).orElse(0L);
+    var replicas =
+        all.stream()
+            .filter(it -> it.report().pid() == pid && it.report().generation() == generation)
+            .map(Holding::replica)
+            .toList();
+    return new Slot(slot, pid, generation, false, replicas);
+  }
+
+  private Lost lost(String id, long key, Segment segment) throws IOException {
+    var stripe = segment.stripe();
+    int blocks = stripe != null ? stripe.blocks() : writtenBlocks(id, segment.slot());
+    return new Lost(id, key, segment, blocks * status.geometry().blockBytes());
+  }
+
+  private int writtenBlocks(String id, Slot slot) throws IOException {
+    var replica =
+        slot.current().stream()
+            .filter(it -> !it.down())
+            .findFirst()
+            .orElseThrow(() ->
+                new ClusterException(
+                    ClusterException.Code.FAILED,
+                    "no datanode that has %s is up; start one, or discard it".formatted(id)));
+    var request =
+        new DatanodeRequest.Allocation(slot.pid(), slot.generation(), DatanodeRequest.CLOSED);
+    return admin.call(replica.address(), request, TIMEOUT).toBitSet().length();
+  }
+}

@@ -1,0 +1,176 @@
+package io.lumeo.cluster.files;
+
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Span;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+
+/// Stands in a segment right before a span, and says whose bytes those are. The masters know
+/// nothing of it: it is for when they have forgotten. `docs/design/cluster-files.md` specifies it.
+///
+/// @param at by the writer's clock
+/// @param spans of the file or part. The last is the one that follows, and has no place
+record Note(Instant at, FileName name, String etag, List<Span> spans) {
+  /// A note begins at a multiple of this.
+  static final int ALIGNMENT = Long.BYTES;
+
+  /// The mark, and the length of the whole note.
+  static final int HEAD_BYTES = Long.BYTES + Integer.BYTES;
+
+  /// The length again, and the checksum.
+  static final int TAIL_BYTES = 2 * Integer.BYTES;
+
+  /// `LumeoNt1`.
+  static final long MARK = 0x4c756d656f4e7431L;
+
+  /// Only says how far the bytes go, so that nothing in them is taken for a note.
+  static Note nameless(int lengthBytes, List<Integer> checksums) {
+    return new Note(
+        Instant.EPOCH, FileName.NONE, "", List.of(new Span(0, 0, lengthBytes, checksums)));
+  }
+
+  /// Whether segments of this geometry have notes at all.
+  static boolean areKept(Geometry geometry) {
+    return Span.noteBytes(geometry) > 0;
+  }
+
+  /// Whether something in these bytes could be taken for a note, if they begin at a block.
+  static boolean isMimickedIn(MemorySegment bytes) {
+    var words = bytes.asByteBuffer().asLongBuffer();
+    while (words.hasRemaining()) {
+      if (words.get() == MARK) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  Span own() {
+    return spans.getLast();
+  }
+
+  long fileBytes() {
+    return spans.stream().mapToLong(Span::lengthBytes).sum();
+  }
+
+  /// Its bytes, which are valid only at this place.
+  ///
+  /// @param segmentKey the [io.lumeo.cluster.protocol.ReplicaLabel#key] of the segment's volume
+  byte[] encode(long segmentKey, int offset) {
+    var body = body();
+    int length = HEAD_BYTES + body.length + TAIL_BYTES;
+    var note = ByteBuffer.allocate(length).putLong(MARK).putInt(length).put(body).putInt(length);
+    return note.putInt(checksum(note.array(), segmentKey, offset)).array();
+  }
+
+  int sizeBytes() {
+    return HEAD_BYTES + body().length + TAIL_BYTES;
+  }
+
+  /// Empty unless `bytes` are exactly a note that was written at this place.
+  static Optional<Note> decode(byte[] bytes, long segmentKey, int offset, Geometry geometry) {
+    var in = ByteBuffer.wrap(bytes);
+    if (bytes.length < HEAD_BYTES + TAIL_BYTES
+        || in.getLong(0) != MARK
+        || in.getInt(bytes.length - Integer.BYTES) != checksum(bytes, segmentKey, offset)) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(read(in.position(HEAD_BYTES), geometry));
+    } catch (BufferUnderflowException | IllegalArgumentException _) {
+      // Other bytes have the checksum by chance.
+      return Optional.empty();
+    }
+  }
+
+  private byte[] body() {
+    var bytes = new ByteArrayOutputStream();
+    try (var out = new DataOutputStream(bytes)) {
+      out.writeLong(at.toEpochMilli());
+      write(out, name.path());
+      write(out, etag);
+      out.writeLong(name.upload());
+      out.writeInt(name.part());
+      out.writeInt(name.metadata().size());
+      for (var each : name.metadata().entrySet()) {
+        write(out, each.getKey());
+        write(out, each.getValue());
+      }
+      out.writeInt(spans.size());
+      for (var span : spans) {
+        out.writeLong(span.segment());
+        out.writeInt(span.offset());
+        out.writeInt(span.lengthBytes());
+        for (int checksum : span.checksums()) {
+          out.writeInt(checksum);
+        }
+      }
+    } catch (IOException e) {
+      throw new AssertionError("writing to memory has failed", e);
+    }
+    return bytes.toByteArray();
+  }
+
+  private static void write(DataOutputStream out, String text) throws IOException {
+    var bytes = text.getBytes(StandardCharsets.UTF_8);
+    out.writeInt(bytes.length);
+    out.write(bytes);
+  }
+
+  private static Note read(ByteBuffer in, Geometry geometry) {
+    var at = Instant.ofEpochMilli(in.getLong());
+    var path = text(in);
+    var etag = text(in);
+    var name = new FileName(path, new TreeMap<>(), in.getLong(), in.getInt());
+    for (int left = in.getInt(); left > 0; left--) {
+      name.metadata().put(text(in), text(in));
+    }
+    var spans = new ArrayList<Span>();
+    for (int left = number(in, 1, in.remaining()); left > 0; left--) {
+      var span =
+          new Span(
+              in.getLong(),
+              number(in, 0, geometry.extentBytes()),
+              number(in, 1, Span.maxBytes(geometry)),
+              new ArrayList<>());
+      for (int done = 0; done < span.lengthBytes(); done += Span.chunkBytes(geometry)) {
+        span.checksums().add(in.getInt());
+      }
+      spans.add(span);
+    }
+    return new Note(at, name, etag, spans);
+  }
+
+  private static String text(ByteBuffer in) {
+    var bytes = new byte[number(in, 0, in.remaining())];
+    in.get(bytes);
+    return new String(bytes, StandardCharsets.UTF_8);
+  }
+
+  private static int number(ByteBuffer in, int least, long most) {
+    int number = in.getInt();
+    if (number < least || number > most) {
+      throw new IllegalArgumentException(number + " is out of range");
+    }
+    return number;
+  }
+
+  private static int checksum(byte[] note, long segmentKey, int offset) {
+    var crc = new CRC32C();
+    crc.update(
+        ByteBuffer.allocate(Long.BYTES + Integer.BYTES).putLong(segmentKey).putInt(offset).flip());
+    crc.update(note, 0, note.length - Integer.BYTES);
+    return (int) crc.getValue();
+  }
+}

@@ -1,0 +1,175 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.backup.Folders;
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.ReplicaLabel;
+import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.protocol.Segment;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Timeouts;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Files that were uploaded, moved or coded after a backup come back by name, in a real cluster.
+@Nightly
+class FileRecoveryTest {
+  private static final int SPAN = 8 << 20;
+
+  private final Random random = new Random(1);
+  private final Map<String, byte[]> uploaded = new HashMap<>();
+
+  @TempDir Path folder;
+
+  @Test
+  void whatWasUploadedOrMovedSinceComesBackAndNothingThatAFileClaims() throws Exception {
+    try (var cluster = ClusterFixture.start(folder, 1, 3);
+        var admin = AdminClient.open(cluster.nodes().credentials())) {
+      cluster.lumeo("client rule single/ --replicas 1");
+      cluster.lumeo("client rule coded/ --coding 2+1");
+      long upload;
+      try (var files = ClusterFiles.open(admin)) {
+        put(files, "replaced", 10);
+        put(files, "single/moved", SPAN + 100);
+        long junk = put(files, "single/junk", SPAN + (1 << 20));
+        cluster.lumeo("cluster backup DIR/metadata");
+
+        forge(admin, files, put(files, "replaced", 20));
+        put(files, "一/whole spans", 2 * SPAN);
+        upload = files.beginUpload("parts", Map.of()).id();
+        var part = files.putPart(upload, 1, new ByteArrayInputStream(bytes("parts", 30)), () -> "");
+        files.completeUpload(upload, List.of(part), Map.of(), Precondition.NONE);
+        compactAway(admin, files, junk);
+        code(admin, files, put(files, "coded/file", 600_000));
+      }
+
+      restoreMaster(cluster);
+      assertThat(cluster.lumeo("cluster restore"))
+          .contains("missing file: single/moved", "kept as they are: ~segment-", "fragments of");
+      try (var files = ClusterFiles.open(admin)) {
+        assertThatThrownBy(() -> read(files, "single/junk")).hasMessageContaining("they are gone");
+        assertThat(cluster.lumeo("cluster recover-files -n")).contains("to be recovered as lost+");
+        assertThat(files.head("lost+found/replaced")).isEmpty();
+        assertThat(cluster.refused(ExitCode.USAGE, "cluster recover-files --in-place"))
+            .contains("--yes");
+        assertThat(cluster.lumeo("cluster recover-files --in-place --discard --yes"))
+            .contains("its end may be missing")
+            .doesNotContain("forged");
+
+        uploaded.remove("single/junk");
+        uploaded.put("lost+found/upload-%d/parts".formatted(upload), uploaded.get("parts"));
+        uploaded.remove("parts");
+        for (var file : uploaded.entrySet()) {
+          assertThat(ByteBuffer.wrap(read(files, file.getKey())))
+              .as(file.getKey())
+              .isEqualTo(ByteBuffer.wrap(file.getValue()));
+        }
+        assertThat(files.head("coded/file").orElseThrow().metadata()).containsEntry("of", "test");
+      }
+      assertThat(cluster.lumeo("cluster restore")).doesNotContain("FOUND", "kept as they are");
+    }
+  }
+
+  /// Uploads a file that begins with a note, right for the next block of the segment. It is made as
+  /// the design document specifies it.
+  private void forge(AdminClient admin, ClusterFiles files, long last) throws IOException {
+    var segment = segment(admin, last);
+    int offset = Math.ceilDiv(segment.endBytes(), ClusterFixture.BLOCK) * ClusterFixture.BLOCK;
+    var bytes = bytes("evil", SPAN + 1);
+    var note = ByteBuffer.wrap(bytes).put("LumeoNt1".getBytes(StandardCharsets.US_ASCII));
+    note.putInt(0).putLong(1).putInt(6).put("forged".getBytes(StandardCharsets.US_ASCII));
+    note.putInt(0).putLong(0).putInt(0).putInt(0);
+    note.putInt(1).putLong(0).putInt(0).putInt(1).putInt(0);
+    int length = note.position() + 8;
+    note.putInt(8, length).putInt(length);
+    var crc = new CRC32C();
+    long key = ReplicaLabel.key(Segment.volume(segment.id()));
+    crc.update(ByteBuffer.allocate(12).putLong(key).putInt(offset).flip());
+    crc.update(bytes, 0, note.position());
+    note.putInt((int) crc.getValue());
+    long id = files.put("evil", new ByteArrayInputStream(bytes)).id();
+    assertThat(segment(admin, id).id()).isEqualTo(segment.id());
+  }
+
+  private static void compactAway(AdminClient admin, ClusterFiles files, long junk)
+      throws IOException {
+    var segment = segment(admin, junk);
+    files.purge(junk);
+    await()
+        .until(() -> {
+          files.collect((_, _) -> {});
+          return isGone(admin, segment);
+        });
+  }
+
+  private static void code(AdminClient admin, ClusterFiles files, long id) throws IOException {
+    var segment = segment(admin, id);
+    files.collect((_, _) -> {});
+    await()
+        .until(() -> {
+          admin.call(new FileRequest.SealForCoding());
+          return isGone(admin, segment);
+        });
+  }
+
+  private static boolean isGone(AdminClient admin, Segment segment) throws IOException {
+    var request = new DatanodeRequest.Inspect(List.of(segment.slot().pid()));
+    for (var node : admin.call(new AdminRequest.Status(false)).datanodes()) {
+      var reports = admin.call(node.status().address(), request, Timeouts.HANG);
+      if (reports.replicas().getFirst().state() != ReplicaState.ABSENT) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void restoreMaster(ClusterFixture cluster) throws IOException {
+    cluster.nodes().stop("master-1");
+    Folders.delete(cluster.nodes().layout().node("master-1").dataFolder().resolve("raft"));
+    var command = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
+    assertThat(LumeoInProcess.run(command, folder).output()).contains("will begin");
+    cluster.nodes().start("master-1");
+  }
+
+  private static Segment segment(AdminClient admin, long version) throws IOException {
+    return admin.call(new FileRequest.Locate(version, 0)).segments().getFirst();
+  }
+
+  private long put(ClusterFiles files, String path, int sizeBytes) throws IOException {
+    var body = new ByteArrayInputStream(bytes(path, sizeBytes));
+    return files.put(path, body, 0, Map.of("of", "test"), Precondition.NONE).id();
+  }
+
+  private byte[] bytes(String path, int sizeBytes) {
+    var bytes = new byte[sizeBytes];
+    random.nextBytes(bytes);
+    uploaded.put(path, bytes);
+    return bytes;
+  }
+
+  private static byte[] read(ClusterFiles files, String path) throws IOException {
+    var file = files.head(path).orElseThrow();
+    try (var in = files.read(file, 0, file.sizeBytes())) {
+      return in.readAllBytes();
+    }
+  }
+}
