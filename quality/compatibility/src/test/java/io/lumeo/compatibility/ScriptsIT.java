@@ -167,7 +167,7 @@ class ScriptsIT {
     assertThat(run(lumeo, root(), "client", "list").stdout()).contains("/cluster-lists-25");
     assertThat(run(lumeo, root(), "ls", "--dir", cluster).stdout()).contains("/cluster-lists-25");
     assertThat(run(lumeo, root(), "ls", cluster + ":").stdout()).contains("/cluster-lists-25");
-    var hosts = Files.writeString(scratch.resolve("hosts.yaml"), "hosts: [{kind: cluster}]");
+    var hosts = Files.writeString(scratch.resolve("hosts.yaml"), "hosts: [{kind: lumeofs}]");
     assertThat(run(lumeo, root(), "ls", "--config", hosts).stdout())
         .contains("/cluster-lists-25", "-Dlumeo.boringssl=true");
     assertThat(run(lumeo, root(), "ls", "--dir", scratch).stdout()).contains("/lists-25");
