@@ -68,9 +68,13 @@ class LargeFileTest {
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void itIsResumedCodedMendedAndOutlivesThreeOfItsDatanodes() throws Exception {
     assertThat(cluster.lumeo("client rule archive/ --coding 6+3")).doesNotContain("zone");
+    // With eight machines in service it stays replicated.
+    ask(new AdminRequest.SetMode("datanode-9", NodeMode.MAINTENANCE));
     var file = uploadWithABreak();
     requireSame();
+    assertThat(health(file).codedBytes()).isZero();
 
+    ask(new AdminRequest.SetMode("datanode-9", NodeMode.IN_SERVICE));
     awaitCoded(file);
     assertThat(Objects.requireNonNull(segmentAt(file, 0).stripe()).blocks()).isEqualTo(1024);
 
