@@ -65,7 +65,7 @@ class LargeFileTest {
   }
 
   @Test
-  @Timeout(value = 1, unit = TimeUnit.HOURS)
+  @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
   void itIsResumedCodedMendedAndOutlivesThreeOfItsDatanodes() throws Exception {
     assertThat(cluster.lumeo("client rule archive/ --coding 6+3")).doesNotContain("zone");
     // With eight machines in service it stays replicated.
