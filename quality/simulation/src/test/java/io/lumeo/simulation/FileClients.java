@@ -29,10 +29,17 @@ final class FileClients {
   private record Run(SimulatedLoop loop, FileClient client) {}
 
   private final SimulatedCluster cluster;
+  private final Redundancy redundancy;
   private final Map<String, Run> runs = new HashMap<>();
 
   FileClients(SimulatedCluster cluster) {
+    this(cluster, Redundancy.DEFAULT);
+  }
+
+  /// @param redundancy of all uploads, as a rule would give it
+  FileClients(SimulatedCluster cluster, Redundancy redundancy) {
     this.cluster = cluster;
+    this.redundancy = redundancy;
   }
 
   /// Begins work on the loop of a gateway. It never ends if the gateway dies.
@@ -60,19 +67,20 @@ final class FileClients {
         gateway,
         client -> {
           var draft = client.draft();
+          var kept = redundancy.of(bytes.length);
           var all = MemorySegment.ofArray(bytes);
           int spanBytes = Span.maxBytes(cluster.shape.geometry());
           CompletableFuture<?> earlier = completedFuture(Done.DONE);
           CompletableFuture<?> appended = earlier;
           for (int at = 0; at + spanBytes <= bytes.length; at += spanBytes) {
             var span = all.asSlice(at, spanBytes);
-            var next = earlier.thenCompose(_ -> draft.append(span, Redundancy.DEFAULT));
+            var next = earlier.thenCompose(_ -> draft.append(span, kept));
             earlier = appended;
             appended = next;
           }
           var last = all.asSlice(bytes.length - bytes.length % spanBytes);
           return earlier
-              .thenCompose(_ -> draft.finish(last, Redundancy.DEFAULT, etag(bytes), change))
+              .thenCompose(_ -> draft.finish(last, kept, etag(bytes), change))
               .exceptionallyCompose(why -> draft.discard().thenCompose(_ -> failedFuture(why)));
         });
   }

@@ -22,7 +22,14 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Segment;
 import java.util.Map;
 import java.util.Random;
 import java.util.SplittableRandom;
@@ -32,20 +39,24 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/// One history of files, from a seed: uploads, copies, deletions, expiry and compaction under the
-/// faults of the [Nemesis].
+/// One history of files, from a seed: uploads, copies, deletions, expiry, compaction and coding
+/// under the faults of the [Nemesis]. Those of even seeds begin with an [Upgrade].
 ///
-/// Garbage collection never takes what is referred to: the masters' invariants hold whenever a
-/// segment is deleted, a read gives the uploaded bytes unless its version has gone, and when the
-/// faults end all versions and parts can be read. And it takes all else: in the end no byte is
-/// left.
+/// Garbage collection never takes what is referred to: after every step and every collection the
+/// [Inspector] finds each replica and fragment of each version on its disk, a read gives the
+/// uploaded bytes unless its version has gone, and when the faults end all files and parts can be
+/// read. And it takes all else: in the end no byte is left.
 final class FileHistory {
   private static final int STEPS = 120;
   private static final Geometry TINY = new Geometry(16, 16);
   private static final String KEPT = "kept/";
 
   /// What happened, to show that histories are not idle.
-  record Ending(int stored, int read, int moved, int dropped, int expired, boolean destroyed) {}
+  ///
+  /// @param coded the segments that became stripes while there were faults
+  /// @param droppedCoded the stripes that were collected then
+  /// @param storedMixed the files that were stored while some node was old
+  record Ending(int stored, int read, int moved, int dropped, int expired, int coded, int droppedCoded, int storedMixed, boolean destroyed) {}
 
   private final Random random;
   private final Trace trace;
@@ -54,6 +65,11 @@ final class FileHistory {
   private final Excuses excuses;
   private final Inspector inspector;
   private final Nemesis nemesis;
+  private final Upgrade upgrade;
+  private final FolderRule rule;
+
+  /// The volumes of the segments that have become stripes.
+  private final Set<String> coded = new HashSet<>();
 
   /// The etags of the files that were acknowledged, and that nobody deletes.
   private final Map<String, String> promised = new TreeMap<>();
@@ -65,19 +81,29 @@ final class FileHistory {
   private int moved;
   private int dropped;
   private int expired;
+  private int droppedCoded;
+  private int storedMixed;
 
   FileHistory(long seed, Trace trace) {
     this.random = new Random(new SplittableRandom(seed).nextLong());
     this.trace = trace;
-    var shape = new SimulatedCluster.Shape(TINY, 3, 4, 2, 1, 400 * TINY.extentBytes());
+    int datanodes = random.nextInt(4, 7);
+    var shape = new SimulatedCluster.Shape(TINY, 3, datanodes, 2, 1, 400 * TINY.extentBytes());
     cluster = new SimulatedCluster(random, shape);
     trace.follow(cluster.clock);
-    clients = new FileClients(cluster);
+    rule = anyRule(datanodes);
+    trace.add(() -> shape + " " + rule);
+    clients = new FileClients(cluster, rule.redundancy());
     excuses = new Excuses(cluster);
     inspector = new Inspector(cluster, excuses);
     var ofVolumes = new Clients(cluster, random, trace, new VolumeModels(), excuses, inspector);
     nemesis = new Nemesis(cluster, random, trace, excuses, ofVolumes);
-    cluster.intercept((from, to, request, service) -> {
+    upgrade = new Upgrade(cluster, random, trace, nemesis);
+    if (seed % 2 == 0) {
+      upgrade.begin();
+    }
+    cluster.intercept((from, to, request, own) -> {
+      var service = upgrade.of(to, own);
       nemesis.notice(from, to, request, service);
       var reply = service.handle(from, request);
       trace.message(from, to, request, reply);
@@ -86,20 +112,39 @@ final class FileHistory {
     cluster.observe(this::applied);
   }
 
+  /// The promise that the history of a seed finds broken, if any.
+  static Optional<String> verdict(long seed) {
+    try {
+      var _ = new FileHistory(seed, new Trace(false)).run();
+      return Optional.empty();
+    } catch (AssertionError | RuntimeException | IOException e) {
+      return Optional.of(History.reason(e));
+    }
+  }
+
   Ending run() throws IOException {
-    var brief = Duration.ofSeconds(random.nextInt(3));
-    change(new FileChange.SetRule(new FolderRule("", brief, brief, Redundancy.DEFAULT)));
     int faultShare = 2 + random.nextInt(8);
-    for (int step = 0; step < STEPS; step++) {
+    int steps = upgrade.hasNodesLeft() ? 3 * STEPS / 2 : STEPS;
+    for (int step = 0; step < steps; step++) {
       if (random.nextInt(100) < faultShare) {
         nemesis.strike();
+      } else if (upgrade.hasNodesLeft() && random.nextInt(hasRule() ? 20 : 5) == 0) {
+        upgrade.next();
+      } else if (!hasRule()) {
+        // Refused until the last master is upgraded.
+        var _ = cluster.send(new FileRequest.Change(step + 1, new FileChange.SetRule(rule)));
       } else {
         step("gateway-" + (1 + random.nextInt(2)));
       }
       int mostMillis = List.of(1, 1, 20, 20, 20, 200, 200, 2000).get(random.nextInt(8));
       cluster.run(Duration.ofNanos(1000L * random.nextInt(1000 * mostMillis)));
+      inspector.check();
     }
+    int codedUnderFaults = coded.size();
+    int droppedUnderFaults = droppedCoded;
+    upgrade.awaitRestarts();
     nemesis.stop();
+    upgrade.finish();
     assertThat(
             cluster.runUntil(
                 () -> underWay.stream().noneMatch(BooleanSupplier::getAsBoolean),
@@ -108,10 +153,24 @@ final class FileHistory {
         .isTrue();
     boolean destroyed = inspector.isDataDestroyed();
     if (!destroyed) {
+      awaitCoded();
       readEverything();
       deleteEverything();
     }
-    return new Ending(stored, read, moved, dropped, expired, destroyed);
+    return new Ending(stored, read, moved, dropped, expired, codedUnderFaults, droppedUnderFaults, storedMixed, destroyed);
+  }
+
+  /// Mostly a coded one, with two fragments of parity, and often one that leaves small files alone.
+  private FolderRule anyRule(int datanodes) {
+    var brief = Duration.ofSeconds(random.nextInt(3));
+    var coding =
+        new Redundancy.Coding(
+            random.nextInt(2, datanodes - 1), 2, Duration.ofSeconds(random.nextInt(2)), 10L * random.nextInt(3));
+    return new FolderRule("", brief, brief, new Redundancy(3, random.nextInt(4) == 0 ? null : coding));
+  }
+
+  private boolean hasRule() {
+    return cluster.state().files().rules().contains(rule);
   }
 
   private void step(String gateway) {
@@ -126,7 +185,10 @@ final class FileHistory {
           clients.put(gateway, path, bytes),
           _ -> promised.put(path, FileClients.etag(bytes)));
     } else if (dice < 45 || any == null) {
-      watch(gateway, clients.put(gateway, anyPath(), bytes()), _ -> stored++);
+      watch(gateway, clients.put(gateway, anyPath(), bytes()), _ -> {
+            stored++;
+            storedMixed += upgrade.hasNodesLeft() ? 1 : 0;
+          });
     } else if (dice < 65) {
       read(gateway, any);
     } else if (dice < 72) {
@@ -135,11 +197,16 @@ final class FileHistory {
       send(gateway, new FileChange.Delete(anyPath(), Precondition.NONE));
     } else if (dice < 85) {
       send(gateway, new FileChange.Restore(anyPath()));
-    } else if (dice < 94) {
+    } else if (dice < 92) {
       uploadInParts(gateway);
     } else {
       watch(gateway, clients.on(gateway, FileClient::release), _ -> {});
       watch(gateway, clients.on(gateway, it -> it.ask(new FileRequest.Collect())), _ -> {});
+      cluster.clock.schedule(
+          Duration.ofMillis(random.nextInt(50)),
+          () -> {
+            var _ = cluster.send(new FileRequest.SealForCoding());
+          });
     }
   }
 
@@ -189,8 +256,25 @@ final class FileHistory {
         Precondition.NONE);
   }
 
+  /// The pause outlasts what the upgrade has sent and nobody has answered.
+  private void awaitCoded() throws ClusterException {
+    cluster.run(Duration.ofSeconds(30));
+    for (var node : cluster.names(Peer.Role.DATANODE)) {
+      cluster.call(new AdminRequest.SetMode(node, NodeMode.IN_SERVICE));
+    }
+    cluster.call(new FileRequest.SealForCoding());
+    cluster.runUntil(
+        "all that is due is coded",
+        () -> {
+          var stripes = cluster.state().stripes();
+          var leader = cluster.log.leader();
+          return leader != null && stripes.unfinished().isEmpty()
+              && stripes.due(0, 1000, cluster.loop(leader).now()).commands().isEmpty();
+        });
+    inspector.check();
+  }
+
   private void readEverything() throws ClusterException {
-    cluster.run(Duration.ofSeconds(10));
     for (var upload : uploads()) {
       change(completion(upload));
     }
@@ -229,19 +313,34 @@ final class FileHistory {
   private void applied(byte[] entry, Object outcome, ClusterState state) {
     var command = CommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
     trace.add(() -> "  commit %s = %s".formatted(command, outcome));
+    upgrade.check(command);
     var commands = ((Command.Batch) command).commands();
     var outcomes = ((Outcome.Batch) outcome).outcomes();
     for (int at = 0; at < commands.size(); at++) {
-      if (commands.get(at) instanceof Command.ChangeFiles made
-          && outcomes.get(at) instanceof Outcome.Applied) {
-        moved += made.change() instanceof FileChange.MoveSpan ? 1 : 0;
-        dropped += made.change() instanceof FileChange.DropSegment ? 1 : 0;
-        expired += made.change() instanceof FileChange.Expire ? 1 : 0;
-        if (made.change() instanceof FileChange.DropSegment || random.nextInt(8) == 0) {
-          assertThat(state.violations()).isEmpty();
-        }
+      if (outcomes.get(at) instanceof Outcome.Applied
+          && (count(commands.get(at)) || random.nextInt(16) == 0)) {
+        inspector.check();
+        assertThat(state.violations()).isEmpty();
       }
     }
+  }
+
+  /// Tells whether the command has made extents garbage.
+  private boolean count(Command command) {
+    if (command instanceof Command.FinishCoding finish) {
+      return coded.add(finish.volume());
+    }
+    if (!(command instanceof Command.ChangeFiles made)) {
+      return false;
+    }
+    moved += made.change() instanceof FileChange.MoveSpan ? 1 : 0;
+    expired += made.change() instanceof FileChange.Expire ? 1 : 0;
+    if (made.change() instanceof FileChange.DropSegment(var segment)) {
+      dropped++;
+      droppedCoded += coded.contains(Segment.volume(segment)) ? 1 : 0;
+      return true;
+    }
+    return false;
   }
 
   private void send(String gateway, FileChange change) {

@@ -50,7 +50,7 @@ class FilesTest {
       new SimulatedCluster(random, new SimulatedCluster.Shape(GEOMETRY, 3, 4, 2, 1, 1 << 16));
   private final FileClients clients = new FileClients(cluster);
 
-  /// `-Dseed=N` runs one, and leaves its trace in `target`.
+  /// `-Dseeds=N` runs more. `-Dseed=N` runs one, and leaves its trace in `target`.
   @Test
   void garbageCollectionTakesNothingThatIsReferredToAndAllElse() throws IOException {
     var one = Long.getLong("seed");
@@ -64,7 +64,7 @@ class FilesTest {
       return;
     }
     var endings = new ArrayList<FileHistory.Ending>();
-    int count = Repetitions.of(8, 300);
+    int count = Integer.getInteger("seeds", Repetitions.of(8, 600));
     for (long seed = 1; seed <= count; seed++) {
       try {
         endings.add(new FileHistory(seed, new Trace(false)).run());
@@ -79,6 +79,9 @@ class FilesTest {
     assertThat(endings.stream().mapToInt(FileHistory.Ending::moved).sum()).isGreaterThan(count);
     assertThat(endings.stream().mapToInt(FileHistory.Ending::dropped).sum()).isGreaterThan(count);
     assertThat(endings.stream().mapToInt(FileHistory.Ending::expired).sum()).isGreaterThan(count);
+    assertThat(endings.stream().mapToInt(FileHistory.Ending::coded).sum()).isGreaterThan(count);
+    assertThat(endings.stream().mapToInt(FileHistory.Ending::droppedCoded).sum()).isPositive();
+    assertThat(endings.stream().mapToInt(FileHistory.Ending::storedMixed).sum()).isPositive();
     assertThat(endings.stream().filter(FileHistory.Ending::destroyed)).hasSizeLessThan(count / 4);
   }
 

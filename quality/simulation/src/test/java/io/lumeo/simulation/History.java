@@ -32,7 +32,8 @@ final class History {
   ///
   /// @param answered the requests of clients that succeeded while there were faults
   /// @param destroyed whether the faults hit all replicas of some block, so that nothing could heal
-  record Ending(int answered, boolean destroyed) {}
+  /// @param mixedRequests those between nodes of different versions
+  record Ending(int answered, boolean destroyed, int mixedRequests) {}
 
   private final Random random;
   private final Trace trace;
@@ -42,6 +43,7 @@ final class History {
   private final Nemesis nemesis;
   private final Excuses excuses;
   private final Inspector inspector;
+  private final Upgrade upgrade;
   private int requests;
 
   private History(long seed, Trace trace) {
@@ -66,7 +68,9 @@ final class History {
     this.clients = new Clients(cluster, random, trace, models, excuses, inspector);
     this.operator = new Operator(cluster, random, trace, clients);
     this.nemesis = new Nemesis(cluster, random, trace, excuses, clients);
-    cluster.intercept((from, to, request, service) -> {
+    this.upgrade = new Upgrade(cluster, random, trace, nemesis);
+    cluster.intercept((from, to, request, own) -> {
+      var service = upgrade.of(to, own);
       if (++requests > MOST_REQUESTS) {
         throw new AssertionError("requests go round in a circle: " + Trace.brief(request));
       }
@@ -78,6 +82,7 @@ final class History {
     cluster.observe((entry, outcome, state) -> {
       var command = decoded(entry);
       trace.add(() -> "  commit %s = %s".formatted(Trace.brief(command), Trace.brief(outcome)));
+      upgrade.check(command);
       models.follow(command, (Outcome) outcome, state);
       inspector.check();
     });
@@ -88,6 +93,13 @@ final class History {
   /// @throws AssertionError if a promise is broken
   static Ending run(long seed, Trace trace) throws IOException {
     return new History(seed, trace).run();
+  }
+
+  /// The same with an [Upgrade], which often is not finished when the history ends.
+  static Ending runWithUpgrade(long seed, Trace trace) throws IOException {
+    var history = new History(seed, trace);
+    history.upgrade.begin();
+    return history.run();
   }
 
   /// The promise that the history of a seed finds broken, if any.
@@ -116,6 +128,9 @@ final class History {
     cluster.run(Duration.ofMillis(20));
     int faultShare = 2 + random.nextInt(10);
     for (int step = 0; step < STEPS; step++) {
+      if (upgrade.hasNodesLeft() && random.nextInt(14) == 0) {
+        upgrade.next();
+      }
       step(faultShare);
       cluster.run(pause());
       if (step % 20 == 19) {
@@ -123,6 +138,7 @@ final class History {
       }
     }
     int answered = clients.answered();
+    upgrade.awaitRestarts();
     nemesis.stop();
     try {
       heal();
@@ -131,9 +147,9 @@ final class History {
       if (!inspector.isDataDestroyed()) {
         throw e;
       }
-      return new Ending(answered, true);
+      return new Ending(answered, true, upgrade.mixedRequests());
     }
-    return new Ending(answered, false);
+    return new Ending(answered, false, upgrade.mixedRequests());
   }
 
   private void step(int faultShare) {

@@ -18,7 +18,9 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import io.lumeo.cluster.protocol.Slot;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
@@ -81,9 +83,13 @@ final class Inspector {
     }
   }
 
-  /// Whether the faults have hit some block on all current replicas of an extent.
+  /// Whether the faults have hit some block on all current replicas of an extent. They never hit
+  /// more fragments than a stripe can spare.
   boolean isDataDestroyed() {
     for (var extent : extents()) {
+      if (cluster.state().stripes().ofFragment(extent.pid()).isPresent()) {
+        continue;
+      }
       var unreadable = new BitSet();
       unreadable.set(0, extent.generation() == 0 ? 0 : geometry.extentBlocks());
       for (var node : extent.current()) {
@@ -246,7 +252,7 @@ final class Inspector {
     return content;
   }
 
-  /// Those that a volume refers to. One that a rollback has left behind is never recovered.
+  /// Those that a volume or a file refers to. One that a rollback has left behind is never recovered.
   private Collection<Extent> extents() {
     var state = cluster.state();
     var extents = new TreeMap<Long, Extent>();
@@ -255,7 +261,24 @@ final class Inspector {
         extents.computeIfAbsent(slot.pid(), pid -> state.extent(pid).orElseThrow());
       }
     }
+    for (var version : state.files().versions(0, 1000)) {
+      for (long segment : state.files().bytesBySegment(version.id()).keySet()) {
+        for (var slot : slotsOf(segment)) {
+          extents.computeIfAbsent(slot.pid(), pid -> state.extent(pid).orElseThrow());
+        }
+      }
+    }
     return extents.values();
+  }
+
+  private List<Slot> slotsOf(long id) {
+    var segment =
+        cluster
+            .state()
+            .files()
+            .segment(id)
+            .orElseThrow(() -> new AssertionError("segment " + id + " is referred to, and gone"));
+    return segment.stripe() == null ? List.of(segment.slot()) : segment.stripe().fragments();
   }
 
   private @Nullable MemoryExtentStore holder(long pid, String node) {

@@ -17,14 +17,14 @@ class MixedMastersTest {
   void onlyWhatTheOlderMasterCouldNotReadIsRefusedUntilItIsUpgraded() throws IOException {
     var it = new Scenario(new Random(1));
     var newer = new FileRequest.Change(1, new FileChange.SetProperty("key", null, "value"));
-    it.cluster.oldestMaster = ProtocolVersion.FIRST;
+    it.cluster.oldestMaster = () -> ProtocolVersion.FIRST;
 
     assertRefused(() -> it.cluster.call(newer), Code.REFUSED, "still runs protocol 1.0");
     it.cluster.snapshot(Scenario.VOLUME, "mixed");
     it.fill(2);
     it.assertFilled(it.volume, 2);
 
-    it.cluster.oldestMaster = ProtocolVersion.CURRENT;
+    it.cluster.oldestMaster = () -> ProtocolVersion.CURRENT;
     it.cluster.call(newer);
     assertThat(it.cluster.call(new FileRequest.ListProperties("", "", 1)).values())
         .containsEntry("key", "value");

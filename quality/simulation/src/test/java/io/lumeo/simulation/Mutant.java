@@ -67,7 +67,7 @@ final class Mutant extends ClassLoader {
   @Override
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
     if (!name.matches(
-        "io\\.lumeo\\.(simulation|cluster\\.(gateway|master|metadata|datanode))\\..*")) {
+        "io\\.lumeo\\.(simulation|cluster\\.(gateway|files|master|metadata|datanode))\\..*")) {
       return super.loadClass(name, resolve);
     }
     var loaded = findLoadedClass(name);

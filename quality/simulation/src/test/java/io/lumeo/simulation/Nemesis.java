@@ -124,6 +124,11 @@ final class Nemesis {
     }
   }
 
+  /// Ends a process that lives, and soon starts it again.
+  void restart(String name) {
+    kill(name, briefly());
+  }
+
   /// Ends all faults, restarts what is dead, and replaces the disks that were lost.
   void stop() {
     trace.add(() -> "FAULTS END");
@@ -332,8 +337,11 @@ final class Nemesis {
     }
   }
 
-  private static boolean haveOtherReplicas(List<Extent> extents, String datanode) {
-    return extents.stream().noneMatch(extent -> extent.current().equals(List.of(datanode)));
+  /// Or are fragments, of which the histories have two to spare.
+  private boolean haveOtherReplicas(List<Extent> extents, String datanode) {
+    return extents.stream()
+        .filter(extent -> cluster.state().stripes().ofFragment(extent.pid()).isEmpty())
+        .noneMatch(extent -> extent.current().equals(List.of(datanode)));
   }
 
   private void setFaultRate(double rate) {

@@ -45,7 +45,11 @@ record PlantedFault(String name, String rule, List<Edit> edits) {
 
   /// The class whose histories are to find it.
   Class<?> history() {
-    return rule.equals("restore") ? RestoreHistory.class : History.class;
+    return switch (rule) {
+      case "restore" -> RestoreHistory.class;
+      case "garbage of files", "coding", "upgrade" -> FileHistory.class;
+      default -> History.class;
+    };
   }
 
   @Override

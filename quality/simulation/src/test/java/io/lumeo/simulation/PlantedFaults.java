@@ -242,6 +242,39 @@ final class PlantedFaults {
                   "extent != null && extent.nodes().contains(node)",
                   "false")),
           fault(
+              "garbage of files",
+              "a sparse segment is collected before it is compacted",
+              new Edit("master/FileCollector", "files().sparse(true)", "files().sparse(false)"),
+              new Edit("metadata/SegmentChanges", "if (!segment.spans.isEmpty()) {", "if (false) {")),
+          fault(
+              "garbage of files",
+              "the replicas of a segment are collected before its fragments are made",
+              new Edit(
+                  "master/Coder",
+                  "if (fragments.stream().allMatch(Coder::isUp)) { run(it, prove(it, 0));",
+                  "{ run(it, prove(it, it.stripe().rows()));"),
+              new Edit(
+                  "metadata/Stripes",
+                  "|| tables.ledger.stripes.upFragments(stripe) < row.slots.length",
+                  "")),
+          fault(
+              "coding",
+              "a segment is coded while it is written, so its fragments are of mixed generations",
+              new Edit(
+                  "metadata/StripeQueries",
+                  "segment.sealedAt != null && !segment.isSparse(tables.geometry) && Duration.between(segment.sealedAt, now).compareTo(coding.after()) >= 0",
+                  "segment.endBytes > 0"),
+              new Edit("metadata/Stripes", "!row.volume.snapshot() ||", ""),
+              new Edit(
+                  "metadata/Stripes",
+                  "var of = original.volume;",
+                  "var of = original.volume; if (!of.snapshot()) { throw new ClusterException(Code.STALE, \"unsealed\"); }"),
+              new Edit("master/Coder", "run(it, prove(it, 0));", "run(it, prove(it, it.stripe().rows()));")),
+          fault(
+              "upgrade",
+              "the leader logs a command that an old master cannot read",
+              new Edit("master/Proposals", "oldest.isBefore(CommandCodec.since(command))", "false")),
+          fault(
               "space",
               "garbage is never deleted",
               new Edit("master/Audit", "if (garbage.isEmpty()) {", "if (true) {")),

@@ -47,6 +47,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -124,7 +125,7 @@ final class SimulatedCluster {
   final Timings timings;
 
   /// What the masters are told of the oldest among them.
-  ProtocolVersion oldestMaster = ProtocolVersion.CURRENT;
+  Supplier<ProtocolVersion> oldestMaster = () -> ProtocolVersion.CURRENT;
 
   final SimulatedClock clock = new SimulatedClock();
   final SimulatedNetwork network;
@@ -455,7 +456,7 @@ final class SimulatedCluster {
             peers,
             replicated,
             machine,
-            new Master.Settings("simulated", timings, () -> oldestMaster));
+            new Master.Settings("simulated", timings, () -> oldestMaster.get()));
 
     if (backup != null) {
       master.restoreFrom(backup);

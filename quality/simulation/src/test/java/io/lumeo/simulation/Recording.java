@@ -1,0 +1,96 @@
+package io.lumeo.simulation;
+
+import io.lumeo.cluster.protocol.ProtocolVersion;
+import io.lumeo.testing.Repository;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.RecordComponent;
+import java.nio.file.Files;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.HashSet;
+import org.jspecify.annotations.Nullable;
+
+/// The messages of an earlier version of the protocol, as `cluster/network` has recorded them.
+/// Thread-safe.
+final class Recording {
+  private static final String FILE =
+      "cluster/network/src/main/resources/io/lumeo/cluster/network/wire-%s.txt";
+
+  private record Field(RecordComponent component, boolean known) {}
+
+  /// By the names of the records.
+  private final Map<String, Set<String>> fieldNames = new HashMap<>();
+
+  private final Map<Class<?>, List<Field>> fields = new ConcurrentHashMap<>();
+
+  Recording(ProtocolVersion version) {
+    try {
+      var lines = Files.readAllLines(Repository.root().resolve(FILE.formatted(version)));
+      for (var line : lines) {
+        var words = line.split(" ", -1);
+        if (words[0].equals("record") || words[0].equals("field")) {
+          var names = fieldNames.computeIfAbsent(words[1], _ -> new HashSet<>());
+          if (words[0].equals("field")) {
+            names.add(words[2]);
+          }
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  boolean has(Object message) {
+    return fieldNames.containsKey(name(message.getClass()));
+  }
+
+  /// What arrives of a message if one end runs this version: the later fields are null or empty.
+  @SuppressWarnings("unchecked") // it is made again by its own constructor
+  <T> T trimmed(T message) {
+    return (T) trim(message);
+  }
+
+  private @Nullable Object trim(@Nullable Object value) {
+    return switch (value) {
+      case Record item when has(item) -> trimFields(item);
+      case List<?> items -> items.stream().map(this::trim).toList();
+      case null, default -> value;
+    };
+  }
+
+  private Record trimFields(Record item) {
+    var all = fields.computeIfAbsent(item.getClass(), this::fieldsOf);
+    var values = new Object[all.size()];
+    var types = new Class<?>[all.size()];
+    try {
+      for (int at = 0; at < values.length; at++) {
+        var component = all.get(at).component();
+        types[at] = component.getType();
+        if (all.get(at).known()) {
+          values[at] = trim(component.getAccessor().invoke(item));
+        } else if (types[at] == List.class) {
+          values[at] = List.of();
+        }
+      }
+      return item.getClass().getConstructor(types).newInstance(values);
+    } catch (ReflectiveOperationException e) {
+      throw new AssertionError(item + " cannot do without its later fields", e);
+    }
+  }
+
+  private List<Field> fieldsOf(Class<?> type) {
+    var known = fieldNames.get(name(type));
+    return Arrays.stream(type.getRecordComponents())
+        .map(component -> new Field(component, known.contains(component.getName())))
+        .toList();
+  }
+
+  private static String name(Class<?> type) {
+    return type.getNestHost().getSimpleName() + "." + type.getSimpleName();
+  }
+}
