@@ -10,10 +10,12 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.compatibility.Machines.Machine;
+import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -23,6 +25,10 @@ import java.util.TreeMap;
 /// A cluster of real processes, each on one of [Machines]: 3 masters, 4 datanodes and 2 gateways.
 final class ClusterOnMachines implements AutoCloseable {
   private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
+
+  /// On a machine so busy that processes stand still for seconds, masters keep no leader without
+  /// it.
+  private static final Integer ELECTION_MILLIS = Integer.getInteger("election");
 
   private final Machines machines;
   private final Map<String, Machine> hosts = new TreeMap<>();
@@ -38,11 +44,26 @@ final class ClusterOnMachines implements AutoCloseable {
   }
 
   void start(Path dir) throws IOException {
+    start(dir, Path.of(Launcher.path()));
+  }
+
+  /// The same with another build.
+  ///
+  /// @param launcher the `bin/lumeo` that the nodes run until they are upgraded
+  void start(Path dir, Path launcher) throws IOException {
     var shape =
         new LocalCluster.Shape(
             3, 4, 2, node -> hosts.computeIfAbsent(node, machines::add).address());
     var layout = LocalCluster.create(new ClusterFolder(dir), shape);
+    if (ELECTION_MILLIS != null) {
+      for (var master : nodes("master")) {
+        var file = dir.resolve("configs/%s.json".formatted(master));
+        var setting = "{\"election_timeout\": %d,".formatted(ELECTION_MILLIS);
+        Files.writeString(file, setting + Files.readString(file).substring(1));
+      }
+    }
     processes = new ProcessCluster(layout, node -> machine(node).enter(), logs);
+    nodes().forEach(node -> processes.install(node, launcher));
     nodes().forEach(this::start);
     awaitWhole();
   }
@@ -82,6 +103,17 @@ final class ClusterOnMachines implements AutoCloseable {
 
   void start(String node) {
     processes.start(node);
+  }
+
+  /// Stops a node with SIGTERM, and starts it with this build.
+  void upgrade(String node) {
+    processes.install(node, Path.of(Launcher.path()));
+    assertThat(processes.stop(node)).as("the exit code of " + node).isZero();
+    start(node);
+  }
+
+  ClusterFolder folder() {
+    return processes.layout().folder();
   }
 
   /// `kill -9` of all at one instant.

@@ -3,9 +3,10 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cluster.driver.ClusterAdministration;
-import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.driver.RollingUpgrade;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Software;
 import io.lumeo.server.WholeCommand;
@@ -16,13 +17,11 @@ import io.lumeo.testing.Repository;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -31,39 +30,33 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `lumeo cluster upgrade` on real processes, from an earlier build to this one.
-///
-/// The earlier one is built from [#EARLIER_COMMIT], unless `-Dlumeo.earlier=` names its
-/// `bin/lumeo`.
+/// `lumeo cluster upgrade` on real processes, from each [EarlierBuild] to this one.
 @Nightly
 @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
 @Tag("network")
 @Tag("metadata")
 @Tag("cli")
 class ClusterUpgradeIT {
-  private static final System.Logger LOG = System.getLogger(ClusterUpgradeIT.class.getName());
-
-  /// The last commit with the protocol before the present one.
-  private static final String EARLIER_COMMIT = "8ef5f6be";
-
   /// Between the steps of the client, which shares its processors with ten processes.
   private static final Duration PACE = Duration.ofMillis(50);
 
-  @TempDir Path folder;
+  private interface Step {
+    void run() throws IOException;
+  }
+
+  /// The nodes' logs are in it.
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path folder;
 
   @Test
-  void noCallOfAClientFails() throws Exception {
-    // The supervisor starts nodes by the name that it was called by; so this link is installed.
-    var installed = Files.createSymbolicLink(folder.resolve("lumeo"), earlierBuild());
-    try (var up = program(installed).start("cluster", "up", cluster(), "--restart-after", "1s")) {
-      up.await(() -> Files.exists(cluster().resolve("server.json")));
-      lumeo("volume", "create", "db", PatientClient.VOLUME_BYTES).expectSuccess();
-      try (var client = new PatientClient(cluster().resolve("nbd.sock"), "db")) {
+  void noCallOfAClientFailsFromTheProtocolBefore() throws Exception {
+    try (var up = start(EarlierBuild.BEFORE_FILES)) {
+      try (var client = clientOfAVolume(up)) {
         client.step();
-        Files.delete(installed);
-        Files.createSymbolicLink(installed, Path.of(Launcher.path()));
+        install(Path.of(Launcher.path()));
 
         assertThat(underLoad(client, () -> upgradeFromEarlier(client))).hasSize(9);
         await()
@@ -73,10 +66,30 @@ class ClusterUpgradeIT {
         assertThat(underLoad(client, this::restartGateways)).hasSize(2);
         client.readAll();
       }
-      assertThat(up.output()).doesNotContain("has failed", "was killed");
-      lumeo("cluster", "scrub").expectSuccess();
-      Tool.named("kill").run(up.pid()).expectSuccess();
-      assertThat(up.awaitEnd()).isZero();
+      scrubAndStop(up);
+    }
+  }
+
+  @Test
+  void noCallOnVolumesFilesOrBucketsFails() throws Exception {
+    try (var up = start(EarlierBuild.WITH_FILES)) {
+      try (var client = clientOfAVolume(up);
+          var admin = AdminClient.open(new ClusterFolder(cluster()).credentials());
+          var files = new FileLoad(admin, new Random(1))) {
+        var s3 = clientOfABucket();
+        s3.step();
+        files.awaitProgress();
+        install(Path.of(Launcher.path()));
+
+        assertThat(underLoad(client, () -> during(this::restartAll, s3::step))).hasSize(9);
+
+        files.awaitProgress();
+        files.finish();
+        assertThat(files.failures()).isEmpty();
+        client.readAll();
+        s3.readAll();
+      }
+      scrubAndStop(up);
     }
   }
 
@@ -84,6 +97,45 @@ class ClusterUpgradeIT {
   void theManualDoesWhatItSays() throws IOException, InterruptedException {
     var page = Repository.path(Path.of("docs/manual", EveryCommandInTheDocsIT.UPGRADE));
     new PageRunner(folder).run(Document.read(page));
+  }
+
+  private Tool.Background start(EarlierBuild build) throws IOException {
+    return EarlierBuild.program(install(build.launcher(folder)))
+        .start("cluster", "up", cluster(), "--restart-after", "1s");
+  }
+
+  /// The supervisor starts nodes by the name that it was called by; so this link is installed.
+  private Path install(Path launcher) throws IOException {
+    var installed = folder.resolve("lumeo");
+    Files.deleteIfExists(installed);
+    return Files.createSymbolicLink(installed, launcher);
+  }
+
+  private PatientClient clientOfAVolume(Tool.Background up) throws IOException {
+    up.await(() -> Files.exists(cluster().resolve("server.json")));
+    lumeo("volume", "create", "db", PatientClient.VOLUME_BYTES).expectSuccess();
+    return new PatientClient(cluster().resolve("nbd.sock"), "db");
+  }
+
+  private PatientS3Client clientOfABucket() throws IOException {
+    var key = S3Cluster.Key.of(lumeo("access-key", "create", "load"));
+    var endpoint = LocalCluster.open(new ClusterFolder(cluster())).s3Urls().getFirst();
+    return new PatientS3Client(endpoint + "/bucket", key, folder);
+  }
+
+  private void scrubAndStop(Tool.Background up) {
+    assertThat(up.output()).doesNotContain("has failed", "was killed");
+    lumeo("cluster", "scrub").expectSuccess();
+    Tool.named("kill").run(up.pid()).expectSuccess();
+    assertThat(up.awaitEnd()).isZero();
+  }
+
+  /// With `--all`, since two builds of one release and protocol cannot be told apart.
+  private List<RollingUpgrade.Step> restartAll() throws StorageFailure {
+    var upgrade = upgrade(this::stop);
+    var plan = upgrade.plan(true);
+    upgrade.run(plan);
+    return plan;
   }
 
   /// A gateway of protocol 1.0 fails the requests that come while it stops, as the manual says. So
@@ -110,12 +162,7 @@ class ClusterUpgradeIT {
   }
 
   private RollingUpgrade upgrade(RollingUpgrade.Restart restart) throws StorageFailure {
-    var credentials = Map.of("credentials", cluster().resolve("admin").toString());
-    var system = new ClusterDriver().open("cluster", credentials, folder, InstantSource.system());
-    return ClusterAdministration.of(system)
-        .upgrade(
-            new RollingUpgrade.Settings(
-                restart, Timeouts.HANG, progress -> LOG.log(Level.INFO, progress), () -> false));
+    return Upgrades.of(new ClusterFolder(cluster()), restart);
   }
 
   /// Returns when the process has ended. The supervisor starts the next.
@@ -127,6 +174,19 @@ class ClusterUpgradeIT {
 
   /// Does `work` while `client` writes and reads, and snapshots are taken.
   private <T> T underLoad(PatientClient client, Callable<T> work) throws Exception {
+    var steps = new AtomicInteger();
+    return during(
+        work,
+        () -> {
+          client.step();
+          if (steps.incrementAndGet() % 40 == 0) {
+            lumeo("snapshot", "create", "db@at-" + System.nanoTime()).expectSuccess();
+          }
+        });
+  }
+
+  /// Does `work` in another thread, and meanwhile one step after the other.
+  private static <T> T during(Callable<T> work, Step step) throws Exception {
     var upgrade = new FutureTask<>(work);
     Thread.ofPlatform().daemon().start(upgrade);
     var steps = new AtomicInteger();
@@ -135,10 +195,8 @@ class ClusterUpgradeIT {
         .pollInSameThread()
         .pollInterval(PACE)
         .until(() -> {
-          client.step();
-          if (steps.incrementAndGet() % 40 == 0) {
-            lumeo("snapshot", "create", "db@at-" + System.nanoTime()).expectSuccess();
-          }
+          step.run();
+          steps.incrementAndGet();
           return upgrade.isDone();
         });
     assertThat(steps).hasValueGreaterThan(1);
@@ -152,28 +210,5 @@ class ClusterUpgradeIT {
 
   private Path cluster() {
     return folder.resolve("c");
-  }
-
-  private Path earlierBuild() throws IOException {
-    var given = System.getProperty("lumeo.earlier");
-    if (given != null) {
-      return Path.of(given).toAbsolutePath();
-    }
-    var checkout = Files.createDirectory(folder.resolve("earlier"));
-    var archive = folder.resolve("earlier.tar");
-    Tool.named("git")
-        .run("-C", Repository.path(Path.of("")), "archive", "--output", archive, EARLIER_COMMIT)
-        .expectSuccess();
-    Tool.named("tar").run("-xf", archive, "-C", checkout).expectSuccess();
-    var launcher = checkout.resolve("bin/lumeo");
-    program(launcher).run("--version").expectSuccess(); // builds it
-    return launcher;
-  }
-
-  private static Tool program(Path launcher) {
-    return Tool.of(List.of(launcher.toString()))
-        .with("JAVA_HOME", System.getProperty("java.home"))
-        .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
-        .within(Timeouts.LONG_JOB);
   }
 }

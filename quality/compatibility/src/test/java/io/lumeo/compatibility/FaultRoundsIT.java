@@ -1,22 +1,30 @@
 package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Slot;
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.InMemory;
+import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -32,14 +40,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Real processes with real TCP and ext4, under load, and one fault after another: `kill -9`,
 /// SIGSTOP, partitions, full disks and power cuts. What the clients saw must be linearizable for
-/// each block, and so must what every replica of a snapshot holds.
+/// each block, and so must what every replica of a snapshot holds. Beside the volume there is a
+/// [FileLoad].
 ///
 /// A round causes a fault, holds it, ends it, and waits for a durable write. Mostly the next then
 /// begins while the cluster still heals. A round that begins with a whole cluster takes away one
-/// node that has work, and waits for the writes *before* it gives the node back.
+/// node that has work, and waits for the writes *before* it gives the node back. Now and then a
+/// round upgrades one node of each role instead. At night the nodes begin with an [EarlierBuild],
+/// so that the faults meet mixed builds.
 ///
-/// `-Drounds=N` runs more, `-Dseed=N` other faults. The history and the logs stay in
-/// `target/faults/SEED`.
+/// `-Drounds=N` runs more, `-Dseed=N` other faults; `-Delection=3000` gives the masters of a
+/// starved machine so many milliseconds. The history and the logs stay in `target/faults/SEED`.
 @Tag("node")
 @Order(1)
 class FaultRoundsIT {
@@ -47,27 +58,34 @@ class FaultRoundsIT {
   private static final long SEED = Long.getLong("seed", 1);
   private static final String VOLUME = "registers";
 
-  /// Every so many rounds the cluster must become whole, and every so many all power is cut.
-  private static final int WHOLE_ROUNDS = 10;
+  /// Every so many rounds the cluster must become whole, all power is cut, and nodes are upgraded.
+  /// Twelve rounds are the fewest that have every kind of fault and of failover.
+  private static final int WHOLE_ROUNDS = Math.clamp(ROUNDS / 3, 4, 10);
 
-  private static final int BLACKOUT_ROUNDS = 25;
+  private static final int BLACKOUT_ROUNDS = Math.min(25, ROUNDS);
+  private static final int UPGRADE_ROUNDS = BLACKOUT_ROUNDS;
 
   /// Too short for anybody to act on a fault; and long enough for a takeover and a repair.
   private static final Duration SHORT = Duration.ofSeconds(1);
 
   private static final Duration LONG = Duration.ofSeconds(8);
 
+  /// One fault in so many is long. A check has fewer, which pays for its upgrade.
+  private static final int LONG_FAULTS = ROUNDS <= 30 ? 6 : 3;
+
   private final History history = new History();
   private final Random random = new Random(SEED);
   private final String volume = UUID.randomUUID().toString();
+  private final Set<String> upgraded = new HashSet<>();
   private int snapshots;
   private int failovers;
   private long largeChanges;
 
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
-  void whatWasFlushedSurvivesAndNothingStaleIsRead(@TempDir(factory = InMemory.class) Path dir)
-      throws IOException {
+  void whatWasFlushedSurvivesAndNothingStaleIsRead(
+      @TempDir(factory = InMemory.class) Path dir, @TempDir Path builds)
+      throws IOException, StorageFailure {
     var results = Files.createDirectories(Path.of("target", "faults", Long.toString(SEED)));
     try (var old = Files.list(results)) {
       for (var file : old.toList()) {
@@ -75,22 +93,32 @@ class FaultRoundsIT {
       }
     }
     try (var cluster = new ClusterOnMachines(dir, results)) {
-      cluster.start(dir);
+      cluster.start(dir, firstLauncher(builds));
       createVolume(cluster);
       var nemesis = new Nemesis(cluster, history, random);
-      try (var clients = new RegisterClients(history, VOLUME, cluster.gateways(), random)) {
+      try (var clients = new RegisterClients(history, VOLUME, cluster.gateways(), random);
+          var files = new FileLoad(cluster.admin(), random)) {
+        files.awaitProgress();
         for (int round = 1; round <= ROUNDS; round++) {
           if (round % WHOLE_ROUNDS == 1) {
             failOver(round, cluster, nemesis, clients);
+          } else if (round % UPGRADE_ROUNDS == UPGRADE_ROUNDS / 2) {
+            upgrade(round, cluster, clients);
           } else {
             strike(round, cluster, nemesis, clients);
           }
           if (round % WHOLE_ROUNDS == 0 || round == ROUNDS) {
             checkWhole(cluster, clients);
+            files.awaitProgress();
             System.out.printf("%d of %d rounds have passed%n", round, ROUNDS);
           }
         }
+        files.finish();
+        System.out.printf(
+            "%d calls on files were answered, %d failed%n",
+            files.answered(), files.failures().size());
       }
+      assertThat(upgraded).as("upgraded nodes").isNotEmpty();
       assertThat(nemesis.counts()).containsOnlyKeys(Nemesis.Kind.values());
       assertThat(failovers).as("rounds with writes while a node was away").isPositive();
       System.out.printf(
@@ -109,6 +137,46 @@ class FaultRoundsIT {
     assertLinearizable();
   }
 
+  private static Path firstLauncher(Path builds) throws IOException {
+    return Boolean.getBoolean("nightly") || EarlierBuild.WITH_FILES.isGiven()
+        ? EarlierBuild.WITH_FILES.launcher(builds)
+        : Path.of(Launcher.path());
+  }
+
+  /// As `lumeo cluster upgrade --all` does, but only one node of each role: the next that has not
+  /// had its turn, and of the masters the leader first.
+  private void upgrade(int round, ClusterOnMachines cluster, RegisterClients clients)
+      throws IOException, StorageFailure {
+    cluster.awaitWhole();
+    var upgrade =
+        Upgrades.of(
+            cluster.folder(),
+            step -> {
+              history.fault("upgrade " + step.node());
+              cluster.upgrade(step.node());
+              upgraded.add(step.node());
+            });
+    if (upgraded.containsAll(cluster.nodes())) {
+      upgraded.clear();
+    }
+    var byRole = new EnumMap<Peer.Role, RollingUpgrade.Step>(Peer.Role.class);
+    for (var step : planOf(upgrade)) {
+      if (!upgraded.contains(step.node())) {
+        byRole.put(step.role(), step);
+      }
+    }
+    upgrade.run(List.copyOf(byRole.values()));
+    end(round, () -> {}, cluster, clients);
+  }
+
+  /// It is refused if a starved node has just missed its heartbeats.
+  private static List<RollingUpgrade.Step> planOf(RollingUpgrade upgrade) {
+    return await()
+        .pollInSameThread()
+        .ignoreExceptionsInstanceOf(StorageFailure.class)
+        .until(() -> upgrade.plan(true), plan -> !plan.isEmpty());
+  }
+
   private void strike(
       int round, ClusterOnMachines cluster, Nemesis nemesis, RegisterClients clients)
       throws IOException {
@@ -118,7 +186,8 @@ class FaultRoundsIT {
             ? CompletableFuture.supplyAsync(
                 () -> checkSnapshot(cluster, clients), Thread::startVirtualThread)
             : CompletableFuture.completedFuture(false);
-    LockSupport.parkNanos(random.nextLong((random.nextInt(3) == 0 ? LONG : SHORT).toNanos()));
+    LockSupport.parkNanos(
+        random.nextLong((random.nextInt(LONG_FAULTS) == 0 ? LONG : SHORT).toNanos()));
     end(round, remedy, cluster, clients);
     snapshots += snapshot.join() ? 1 : 0;
   }

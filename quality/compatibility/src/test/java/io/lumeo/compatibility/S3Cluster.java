@@ -18,7 +18,14 @@ import java.util.stream.Stream;
 /// @param certificate of the second, which has signed it itself
 record S3Cluster(InProcessCluster nodes, Path certificate) implements Closeable {
   /// An access key.
-  record Key(String id, String secret) {}
+  record Key(String id, String secret) {
+    /// From what `lumeo access-key create` has printed.
+    static Key of(Tool.Result created) {
+      var values =
+          created.expectSuccess().stdout().lines().map(line -> line.split("=", 2)[1]).toList();
+      return new Key(values.getFirst(), values.getLast());
+    }
+  }
 
   static S3Cluster start(Path folder) throws IOException {
     var address = LocalCluster.randomLoopback();
@@ -73,14 +80,7 @@ record S3Cluster(InProcessCluster nodes, Path certificate) implements Closeable 
 
   /// @param arguments of `lumeo access-key create`
   Key key(String arguments) {
-    var values =
-        lumeo("access-key create " + arguments)
-            .expectSuccess()
-            .stdout()
-            .lines()
-            .map(line -> line.split("=", 2)[1])
-            .toList();
-    return new Key(values.getFirst(), values.getLast());
+    return Key.of(lumeo("access-key create " + arguments));
   }
 
   /// Where something is that only nightly tests need; it is fetched at the first time.

@@ -7,6 +7,7 @@ import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.CommandCodec;
 import io.lumeo.cluster.metadata.Outcome;
+import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileChange;
@@ -15,8 +16,11 @@ import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.Upload;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,14 +28,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
-import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Segment;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -56,7 +56,16 @@ final class FileHistory {
   /// @param coded the segments that became stripes while there were faults
   /// @param droppedCoded the stripes that were collected then
   /// @param storedMixed the files that were stored while some node was old
-  record Ending(int stored, int read, int moved, int dropped, int expired, int coded, int droppedCoded, int storedMixed, boolean destroyed) {}
+  record Ending(
+      int stored,
+      int read,
+      int moved,
+      int dropped,
+      int expired,
+      int coded,
+      int droppedCoded,
+      int storedMixed,
+      boolean destroyed) {}
 
   private final Random random;
   private final Trace trace;
@@ -157,7 +166,16 @@ final class FileHistory {
       readEverything();
       deleteEverything();
     }
-    return new Ending(stored, read, moved, dropped, expired, codedUnderFaults, droppedUnderFaults, storedMixed, destroyed);
+    return new Ending(
+        stored,
+        read,
+        moved,
+        dropped,
+        expired,
+        codedUnderFaults,
+        droppedUnderFaults,
+        storedMixed,
+        destroyed);
   }
 
   /// Mostly a coded one, with two fragments of parity, and often one that leaves small files alone.
@@ -165,8 +183,12 @@ final class FileHistory {
     var brief = Duration.ofSeconds(random.nextInt(3));
     var coding =
         new Redundancy.Coding(
-            random.nextInt(2, datanodes - 1), 2, Duration.ofSeconds(random.nextInt(2)), 10L * random.nextInt(3));
-    return new FolderRule("", brief, brief, new Redundancy(3, random.nextInt(4) == 0 ? null : coding));
+            random.nextInt(2, datanodes - 1),
+            2,
+            Duration.ofSeconds(random.nextInt(2)),
+            10L * random.nextInt(3));
+    return new FolderRule(
+        "", brief, brief, new Redundancy(3, random.nextInt(4) == 0 ? null : coding));
   }
 
   private boolean hasRule() {
@@ -185,7 +207,10 @@ final class FileHistory {
           clients.put(gateway, path, bytes),
           _ -> promised.put(path, FileClients.etag(bytes)));
     } else if (dice < 45 || any == null) {
-      watch(gateway, clients.put(gateway, anyPath(), bytes()), _ -> {
+      watch(
+          gateway,
+          clients.put(gateway, anyPath(), bytes()),
+          _ -> {
             stored++;
             storedMixed += upgrade.hasNodesLeft() ? 1 : 0;
           });
@@ -268,7 +293,8 @@ final class FileHistory {
         () -> {
           var stripes = cluster.state().stripes();
           var leader = cluster.log.leader();
-          return leader != null && stripes.unfinished().isEmpty()
+          return leader != null
+              && stripes.unfinished().isEmpty()
               && stripes.due(0, 1000, cluster.loop(leader).now()).commands().isEmpty();
         });
     inspector.check();

@@ -9,6 +9,7 @@ import io.lumeo.cluster.metadata.Target;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Slot;
 import io.lumeo.cluster.protocol.TierSpace;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -20,7 +21,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import io.lumeo.cluster.protocol.Slot;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
@@ -252,7 +252,8 @@ final class Inspector {
     return content;
   }
 
-  /// Those that a volume or a file refers to. One that a rollback has left behind is never recovered.
+  /// Those that a volume or a file refers to. One that a rollback has left behind is never
+  /// recovered.
   private Collection<Extent> extents() {
     var state = cluster.state();
     var extents = new TreeMap<Long, Extent>();

@@ -245,7 +245,8 @@ final class PlantedFaults {
               "garbage of files",
               "a sparse segment is collected before it is compacted",
               new Edit("master/FileCollector", "files().sparse(true)", "files().sparse(false)"),
-              new Edit("metadata/SegmentChanges", "if (!segment.spans.isEmpty()) {", "if (false) {")),
+              new Edit(
+                  "metadata/SegmentChanges", "if (!segment.spans.isEmpty()) {", "if (false) {")),
           fault(
               "garbage of files",
               "the replicas of a segment are collected before its fragments are made",
@@ -269,11 +270,15 @@ final class PlantedFaults {
                   "metadata/Stripes",
                   "var of = original.volume;",
                   "var of = original.volume; if (!of.snapshot()) { throw new ClusterException(Code.STALE, \"unsealed\"); }"),
-              new Edit("master/Coder", "run(it, prove(it, 0));", "run(it, prove(it, it.stripe().rows()));")),
+              new Edit(
+                  "master/Coder",
+                  "run(it, prove(it, 0));",
+                  "run(it, prove(it, it.stripe().rows()));")),
           fault(
               "upgrade",
               "the leader logs a command that an old master cannot read",
-              new Edit("master/Proposals", "oldest.isBefore(CommandCodec.since(command))", "false")),
+              new Edit(
+                  "master/Proposals", "oldest.isBefore(CommandCodec.since(command))", "false")),
           fault(
               "space",
               "garbage is never deleted",

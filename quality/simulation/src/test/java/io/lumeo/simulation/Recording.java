@@ -8,11 +8,11 @@ import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.HashSet;
 import org.jspecify.annotations.Nullable;
 
 /// The messages of an earlier version of the protocol, as `cluster/network` has recorded them.

@@ -27,8 +27,8 @@ import java.util.concurrent.CompletableFuture;
 /// Takes a simulated cluster from the previous version of the protocol to the present one, node by
 /// node, in the midst of a history. Unlike `lumeo cluster upgrade`, it waits for nothing to heal.
 ///
-/// An old node runs today's code behind the [Recording] of its version: it neither sends nor takes a
-/// later request or field, and a master must never be given a later command.
+/// An old node runs today's code behind the [Recording] of its version: it neither sends nor takes
+/// a later request or field, and a master must never be given a later command.
 final class Upgrade {
   private static final ProtocolVersion PREVIOUS =
       new ProtocolVersion(CURRENT.major(), CURRENT.minor() - 1);
