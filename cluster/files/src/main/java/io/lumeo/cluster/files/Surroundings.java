@@ -28,7 +28,8 @@ record Surroundings(
     Timings timings) {
   /// Asks the leading master, and goes on through an election.
   <R extends Record> CompletableFuture<R> ask(FileRequest<R> request) {
-    return masters.call(request, timings.down(), timings.down().multipliedBy(3));
+    return masters.callHedged(
+        request, timings.heartbeat(), timings.down(), timings.down().multipliedBy(3));
   }
 
   CompletableFuture<FileRequest.Changed> change(FileChange change) {

@@ -82,6 +82,9 @@ public final class MasterClient {
     }
 
     private void send() {
+      if (result.isDone()) {
+        return; // another master has answered during the pause
+      }
       var asked = leader;
       var answer = network.call(asked, request, attempt);
       loop.when(answer, result::complete, failure -> failed(asked, failure));
@@ -121,8 +124,9 @@ public final class MasterClient {
             result.complete(answer);
           },
           failure -> {
-            // A refusal is left to the first call: this master may only be out of order.
-            if (!isFinal(failure)) {
+            // A refusal is left to the first call: this master may only be out of order. A new
+            // leader is busy at first, and is asked again.
+            if (!isFinal(failure) || failure.code() == ClusterException.Code.BUSY) {
               loop.schedule(HEDGE_PAUSE, () -> askAnother(silent, owed, other));
             }
           });
