@@ -52,27 +52,38 @@ class AddingDisksTest {
     var empty = Files.createDirectories(folder.resolve("new/lost+found")).getParent();
     refuseWhatIsWrong(Objects.requireNonNull(empty));
 
-    configure(List.of(FIRST, disk("disk-2", empty)));
+    var broken = Files.createDirectory(folder.resolve("broken"));
+    var obstacle = Files.createDirectory(broken.resolve("store.lock"));
+    configure(List.of(FIRST, disk("disk-2", empty), disk("broken", broken)));
     var own = Credentials.load(datanode.certificates());
     var notAnAdministrator =
         new ApiCall(own, Peer.Role.DATANODE, datanode.endpoint(), Timeouts.HANG);
     assertThatThrownBy(() -> notAnAdministrator.post("/api/v1/disks"))
         .hasMessageContaining("administrator");
-    assertThat(cluster.lumeo(ADD)).contains("now also uses disk-2");
+    assertThat(cluster.run(ADD).output())
+        .contains("the disk broken cannot be opened", "added so far: disk-2;");
+    Files.delete(obstacle);
+    var small = Map.of("name", "broken", "path", broken.toString(), "capacity", "1G");
+    configure(List.of(FIRST, disk("disk-2", empty), small));
+    assertThat(cluster.lumeo(ADD)).contains("now also uses broken");
     assertThat(cluster.lumeo(ADD)).contains("no new disk");
 
-    await().atMost(Timeouts.HANG).until(() -> disks().size() == 2);
+    await().atMost(Timeouts.HANG).until(() -> disks().size() == 3);
     cluster.lumeo("volume create v 1M -O replicas=1");
     cluster.write("v", 0, 7);
-    await().atMost(Timeouts.HANG).until(() -> disks().getLast().usedBytes() > 0);
+    await()
+        .atMost(Timeouts.HANG)
+        .until(() ->
+            disks().stream().anyMatch(it -> it.name().equals("disk-2") && it.usedBytes() > 0));
 
     cluster.nodes().stop(NODE);
     var foreign = folder.resolve("foreign");
     Files.createFile(foreign.resolve("owner.datanode-9@elsewhere"));
     configure(List.of(FIRST, disk("disk-2", empty), disk("disk-3", foreign)));
     cluster.nodes().start(NodeConfiguration.read(datanode.file(), Peer.Role.DATANODE));
-    await().atMost(Timeouts.HANG).until(() -> disks().size() == 3);
-    assertThat(disks().getLast().failure()).contains("is a disk of the datanode datanode-9");
+    await().atMost(Timeouts.HANG).until(() -> disks().getLast().name().equals("disk-3"));
+    assertThat(disks().getLast().failure())
+        .contains("is a disk of the datanode datanode-9", "owner.datanode-9@elsewhere");
     assertThat(cluster.read("v", 0)).isEqualTo(7);
   }
 

@@ -7,12 +7,21 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.Service;
 import java.io.ByteArrayInputStream;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -23,12 +32,31 @@ class ClientCommandsTest {
   @TempDir static Path folder;
   private static ClusterFixture cluster;
 
+  /// While it is set, one datanode reads zeroes, and the master lets nothing be written anew.
+  private static volatile boolean beyondMending;
+
   @BeforeAll
   static void start() throws Exception {
-    cluster = ClusterFixture.start(folder, 1, 2);
+    var shape = new LocalCluster.Shape(1, 2, 1, LocalCluster.randomLoopback());
+    var layout = LocalCluster.create(new ClusterFolder(folder.resolve("c")), shape);
+    cluster =
+        ClusterFixture.of(
+            InProcessCluster.start(layout, (node, _, service) -> faulty(node, service)), folder);
     cluster.lumeo("client rule / --replicas 2");
     Files.writeString(folder.resolve("one"), "one");
     Files.writeString(folder.resolve("two"), "two");
+  }
+
+  private static Service faulty(String node, Service service) {
+    return (from, request) ->
+        switch (request) {
+          case DatanodeRequest.Read read when beyondMending && node.equals("datanode-1") ->
+              CompletableFuture.completedFuture(
+                  new DatanodeRequest.Data(MemorySegment.ofArray(new byte[read.lengthBytes()])));
+          case FileRequest.ListSpans _ when beyondMending ->
+              ClusterException.<Record>failure(ClusterException.Code.NO_SPACE, "all is full");
+          default -> service.handle(from, request);
+        };
   }
 
   @AfterAll
@@ -109,6 +137,20 @@ class ClientCommandsTest {
       assertThat(cluster.lumeo("client download verified -")).isEqualTo("one");
     } finally {
       cluster.nodes().start("datanode-2");
+    }
+  }
+
+  @Test
+  void damageIsToldAlsoIfItCannotBeMended() {
+    cluster.lumeo("client upload DIR/two wrong/f");
+    beyondMending = true;
+    try {
+      var outcome = cluster.run("client verify wrong/f");
+
+      assertThat(outcome.output()).contains("datanode-1", "is not mended", "all is full");
+      assertThat(outcome.exitCode()).isEqualTo(ExitCode.DAMAGED.code());
+    } finally {
+      beyondMending = false;
     }
   }
 

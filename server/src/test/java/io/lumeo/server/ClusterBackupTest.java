@@ -11,6 +11,9 @@ import io.lumeo.cluster.backup.Folders;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileRequest;
@@ -26,6 +29,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
@@ -107,6 +111,35 @@ class ClusterBackupTest {
   }
 
   @Test
+  void datanodesKeepTheirDisksUnderMastersThatHaveLostTheirCertificates() throws Exception {
+    LocalCluster old;
+    String archive;
+    try (var cluster = ClusterFixture.start(folder.resolve("old"), 1, 1)) {
+      old = cluster.nodes().layout();
+      cluster.lumeo("volume create db 1G -O replicas=1");
+      cluster.write("db", 0, 7);
+      archive = cluster.lumeo("cluster backup DIR/metadata").strip();
+    }
+    var shape = new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback());
+    var founded = LocalCluster.create(new ClusterFolder(folder.resolve("c")), shape);
+    run(founded.node("master-1").dataFolder(), "tar", "-xzf", archive);
+    // All that the datanode had, but for its certificates.
+    Folders.delete(old.node("datanode-1").certificates());
+    var datanode = Files.createDirectories(founded.node("datanode-1").dataFolder());
+    try (var kept = Files.list(old.node("datanode-1").dataFolder())) {
+      for (var entry : kept.toList()) {
+        Files.move(
+            entry, datanode.resolve(entry.getFileName()), StandardCopyOption.REPLACE_EXISTING);
+      }
+    }
+
+    try (var cluster = ClusterFixture.of(InProcessCluster.start(founded), folder)) {
+      cluster.lumeo("cluster restore");
+      assertThat(cluster.read("db", 0)).isEqualTo(7);
+    }
+  }
+
+  @Test
   void dataIsBackedUpByLinksRestoredToADatanodeAndDrilled() throws Exception {
     try (var cluster = ClusterFixture.start(folder, 1, 2)) {
       cluster.lumeo("volume create db 1G -O replicas=2");
@@ -141,7 +174,11 @@ class ClusterBackupTest {
       var restore = "cluster restore-data DIR/data -config DIR/c/configs/datanode-1.json";
       assertThat(LumeoInProcess.run(restore, folder).output()).contains("is in use");
       cluster.nodes().stop("datanode-1");
-      Folders.delete(cluster.nodes().layout().node("datanode-1").dataFolder().resolve("disk-1"));
+      var disk = cluster.nodes().layout().node("datanode-1").dataFolder().resolve("disk-1");
+      Files.createFile(disk.resolve("owner.datanode-2@elsewhere"));
+      assertThat(LumeoInProcess.run(restore, folder).output())
+          .contains("is a disk of the datanode datanode-2");
+      Folders.delete(disk);
       assertThat(LumeoInProcess.run(restore, folder).output())
           .startsWith("4 replicas are restored");
       assertThat(LumeoInProcess.run(restore, folder).output()).contains("and 4 were there");

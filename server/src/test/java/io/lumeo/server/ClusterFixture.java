@@ -38,7 +38,10 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
 
   static ClusterFixture start(Path folder, int masters, int datanodes)
       throws IOException, StorageFailure {
-    var nodes = InProcessCluster.start(folder.resolve("c"), masters, datanodes, 1);
+    return of(InProcessCluster.start(folder.resolve("c"), masters, datanodes, 1), folder);
+  }
+
+  static ClusterFixture of(InProcessCluster nodes, Path folder) throws StorageFailure {
     var options = Map.of("credentials", nodes.credentials().toString());
     return new ClusterFixture(
         nodes, new ClusterDriver().open("cluster", options, folder, InstantSource.system()));

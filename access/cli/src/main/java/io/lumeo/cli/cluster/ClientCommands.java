@@ -215,10 +215,13 @@ public final class ClientCommands {
               var file = FileNames.file(files, name);
               try (var bar = bar(options)) {
                 var flaws = files.verify(file, done -> bar.report(name, done, file.sizeBytes()));
-                return new FileText.Verified(
-                    file,
-                    flaws,
-                    files.mend(file, flaws, (done, all) -> bar.report("mending", done, all)));
+                var mending =
+                    files.mend(file, flaws, (done, all) -> bar.report("mending", done, all));
+                var notMended =
+                    mending.failures().entrySet().stream()
+                        .map(it -> new FileText.NotMended(it.getKey(), it.getValue()))
+                        .toList();
+                return new FileText.Verified(file, flaws, mending.gone(), notMended);
               }
             });
     var printer = options.output().to(console);

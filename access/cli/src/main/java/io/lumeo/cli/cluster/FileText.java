@@ -74,7 +74,11 @@ final class FileText {
   /// What `verify` prints for programs.
   ///
   /// @param rewritten the flaws that are gone because their bytes were written anew
-  record Verified(FileVersion file, List<Flaw> flaws, List<Flaw> rewritten) {}
+  record Verified(
+      FileVersion file, List<Flaw> flaws, List<Flaw> rewritten, List<NotMended> notMended) {}
+
+  /// A segment with wrong bytes that could not be written anew.
+  record NotMended(long segment, String reason) {}
 
   static final List<Column<Row>> ROWS =
       List.of(
@@ -144,9 +148,18 @@ final class FileText {
         printer.line(
             "Wrong bytes had a good checksum on their datanode, and are mended from the right ones; test the memory of the machines.");
       }
-      if (verified.rewritten().size() < verified.flaws().size()) {
+      for (var left : verified.notMended()) {
+        printer.line(
+            "Segment %d is not mended: %s. Verify the file again when that is put right."
+                .formatted(left.segment(), left.reason()));
+      }
+      if (verified.flaws().stream().anyMatch(flaw -> !flaw.silent())) {
         printer.line(
             "The cluster mends what it can from the others; 'lumeo cluster status' shows how far it is.");
+      }
+      if (verified.notMended().isEmpty()
+          && verified.rewritten().size() < verified.flaws().stream().filter(Flaw::silent).count()) {
+        printer.line("Some bytes are still wrong; upload the file again.");
       }
     }
   }

@@ -206,7 +206,8 @@ public final class ClusterAdministration {
         node, scrub.running(), scrub.checkedBytes(), scrub.damagedBlocks(), scrub.lastFinished());
   }
 
-  /// Has a datanode that runs use the disks that are new in its configuration file.
+  /// Has a datanode that runs use the disks that are new in its configuration file. If one fails to
+  /// open, those before it stay in use, and the failure names them.
   ///
   /// @throws StorageFailure.InvalidArgument if the file or a folder is wrong; none is added then
   public AddedDisksView addDisks(String node) throws StorageFailure {

@@ -1,7 +1,5 @@
 package io.lumeo.cluster.erasure;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Stripe;
 import java.lang.foreign.MemorySegment;
@@ -16,10 +14,6 @@ import java.util.concurrent.CompletableFuture;
 /// @param unread the replicas of fragments that could not be read
 /// @param consistent false if what was read has good checksums, but does not fit together
 public record RowCheck(List<Unread> unread, boolean consistent) {
-  /// Not the replicas that the fragments were made of: one may have wrong bytes under a good
-  /// checksum, and the others are about to be deleted.
-  private static final int SECOND_OPINION = 1;
-
   /// A replica of a fragment that has failed.
   public record Unread(int fragment, String node, ClusterException failure) {}
 
@@ -43,15 +37,27 @@ public record RowCheck(List<Unread> unread, boolean consistent) {
       }
     }
     var original = stripe.original();
-    return StripeReader.all(reads)
-        .thenCompose(_ ->
-            original == null
-                ? completedFuture(first(stripe.data(), blocks))
-                : reader.originalRow(stripe, original, row, SECOND_OPINION))
-        .thenCompose(known ->
+    // All replicas of the original: one may have wrong bytes under a good checksum, and the others
+    // are about to be deleted.
+    var originals = new ArrayList<Block>();
+    if (original != null) {
+      for (int index = 0; index < stripe.data(); index++) {
+        int fragment = index;
+        reads.add(
             reader
-                .loop()
-                .blocking(() -> known.size() < stripe.data() || fit(stripe, known, blocks)))
+                .originalCopies(stripe, original, row * stripe.data() + fragment)
+                .thenAccept(
+                    copies -> copies.forEach(it -> originals.add(new Block(fragment, it)))));
+      }
+    }
+    return StripeReader.all(reads)
+        .thenCompose(_ -> {
+          var known = first(stripe.data(), original == null ? blocks : originals);
+          blocks.addAll(originals);
+          return reader
+              .loop()
+              .blocking(() -> known.size() < stripe.data() || fit(stripe, known, blocks));
+        })
         .thenApply(consistent -> new RowCheck(List.copyOf(unread), consistent));
   }
 

@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -74,14 +75,13 @@ public final class StripeReader {
       return new Gathering(this, stripe, range).decode();
     }
     if (fragment < stripe.data()) {
-      return originalBlock(stripe, original, row * stripe.data() + fragment, 0);
+      return originalBlock(stripe, original, row * stripe.data() + fragment);
     }
-    return originalRow(stripe, original, row, 0)
-        .thenCompose(data -> derive(stripe, data, fragment));
+    return originalRow(stripe, original, row).thenCompose(data -> derive(stripe, data, fragment));
   }
 
   /// Reads a row of every replica of every fragment, and proves that they fit one another and, if
-  /// there is one, the original. Fails only if the original cannot be read.
+  /// there is one, the replicas of the original. Fails only if those cannot be read.
   public CompletableFuture<RowCheck> check(Stripe stripe, int row) {
     return RowCheck.of(this, stripe, row);
   }
@@ -106,18 +106,46 @@ public final class StripeReader {
   }
 
   /// The data blocks of a row, by fragment.
-  ///
-  /// @param turn another gets each block from another replica, where there is one
-  CompletableFuture<SortedMap<Integer, MemorySegment>> originalRow(
-      Stripe stripe, Slot original, int row, int turn) {
+  private CompletableFuture<SortedMap<Integer, MemorySegment>> originalRow(
+      Stripe stripe, Slot original, int row) {
     var data = new TreeMap<Integer, MemorySegment>();
     var reads =
         IntStream.range(0, stripe.data())
             .mapToObj(fragment ->
-                originalBlock(stripe, original, row * stripe.data() + fragment, turn)
+                originalBlock(stripe, original, row * stripe.data() + fragment)
                     .thenAccept(bytes -> data.put(fragment, bytes)))
             .toList();
     return all(reads).thenApply(_ -> data);
+  }
+
+  /// A block of the original from each replica that is up and has a good checksum; at least one.
+  /// Fails while one of them does not answer, or a second opinion is to be had only from one that
+  /// is down.
+  CompletableFuture<List<MemorySegment>> originalCopies(Stripe stripe, Slot original, int block) {
+    if (block >= stripe.blocks()) {
+      return completedFuture(List.of(MemorySegment.ofArray(new byte[blockBytes])));
+    }
+    var copies = new ArrayList<MemorySegment>();
+    var reads =
+        original.current().stream()
+            .filter(replica -> !replica.down())
+            .map(replica ->
+                fetchBlock(original, replica, block)
+                    .thenApply(copies::add)
+                    .exceptionallyCompose(thrown ->
+                        ClusterException.of(thrown).code() == Code.DAMAGED
+                            ? completedFuture(false)
+                            : CompletableFuture.failedFuture(thrown)))
+            .toList();
+    boolean someDown = reads.size() < original.current().size();
+    return all(reads)
+        .thenCompose(_ ->
+            copies.size() >= (someDown ? 2 : 1)
+                ? completedFuture(List.copyOf(copies))
+                : ClusterException.failure(
+                    someDown ? Code.UNREACHABLE : Code.DAMAGED,
+                    "too few replicas can read block %d of extent %d; see: lumeo cluster status"
+                        .formatted(block, original.pid())));
   }
 
   CompletableFuture<MemorySegment> fetchBlock(Slot extent, Replica replica, int block) {
@@ -156,13 +184,12 @@ public final class StripeReader {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
   }
 
-  private CompletableFuture<MemorySegment> originalBlock(
-      Stripe stripe, Slot original, int block, int turn) {
+  private CompletableFuture<MemorySegment> originalBlock(Stripe stripe, Slot original, int block) {
     if (block >= stripe.blocks()) {
       return completedFuture(MemorySegment.ofArray(new byte[blockBytes]));
     }
     var replicas = new ArrayList<>(original.current());
-    Collections.rotate(replicas, block + turn);
+    Collections.rotate(replicas, block);
     replicas.sort(Comparator.comparingInt(this::rank));
     return fromAny(original, replicas.iterator(), block, true);
   }

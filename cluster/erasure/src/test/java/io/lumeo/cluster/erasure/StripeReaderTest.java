@@ -131,6 +131,35 @@ class StripeReaderTest {
     assertThat(check(stripe, 2).unread()).extracting(RowCheck.Unread::node).containsExactly("n4");
   }
 
+  @Test
+  void aCheckComparesTheReplicasOfTheOriginalWhicheverIsSlow() {
+    faults.clear();
+    reader.avoid(new Replica("n5", "n5", "", false));
+    for (int node = 5; node <= 6; node++) {
+      disks[node] = content.clone();
+      for (int block = 0; block < BLOCKS; block++) {
+        disks[node][block * BLOCK] ^= 1;
+        assertThat(check(unfinished, block / 3).consistent()).isFalse();
+        disks[node][block * BLOCK] ^= 1;
+        assertThat(check(unfinished, block / 3).consistent()).isTrue();
+      }
+    }
+  }
+
+  @Test
+  void aCheckWaitsForASecondOpinion() {
+    fail(5, Code.UNREACHABLE);
+    assertThat(failure(reader.check(unfinished, 0))).isEqualTo(Code.UNREACHABLE);
+
+    var replicas = new ArrayList<>(slot(5, 5, 6).current());
+    replicas.add(new Replica("n7", "n7", "", true));
+    var oneDown = new Stripe(3, BLOCKS, fragments, new Slot(5, 105, 1, true, replicas));
+    fail(5, Code.DAMAGED);
+    assertThat(failure(reader.check(oneDown, 0))).isEqualTo(Code.UNREACHABLE);
+    faults.clear();
+    assertThat(check(oneDown, 0).consistent()).isTrue();
+  }
+
   private CompletableFuture<DatanodeRequest.Data> answer(int node, DatanodeRequest.Read read) {
     asked.add(node);
     var bytes = MemorySegment.ofArray(disks[node]).asSlice(read.offset(), read.lengthBytes());

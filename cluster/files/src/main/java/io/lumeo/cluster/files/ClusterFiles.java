@@ -147,29 +147,42 @@ public final class ClusterFiles implements FileStore, Closeable {
     return verify(reader(file), 0, file.sizeBytes(), progress);
   }
 
+  /// What [#mend] has achieved.
+  ///
+  /// @param gone the flaws that are gone, as reading them again has shown
+  /// @param failures why, for each segment that the cluster could not write anew or read again
+  public record Mending(List<Flaw> gone, SortedMap<Long, String> failures) {}
+
   /// Mends the [silent][Flaw#silent] among the flaws that [#verify] has found; the masters mend the
-  /// others.
+  /// others. A segment that fails does not hold up the rest.
   ///
   /// @param progress is told how many segments are written anew, and of how many
-  /// @return those that are gone, as reading them again has shown
-  public List<Flaw> mend(FileVersion file, List<Flaw> flaws, BiConsumer<Long, Long> progress)
+  public Mending mend(FileVersion file, List<Flaw> flaws, BiConsumer<Long, Long> progress)
       throws IOException {
     var silent = flaws.stream().filter(Flaw::silent).toList();
     var segments = silent.stream().map(Flaw::segment).distinct().toList();
+    var gone = new ArrayList<Flaw>();
+    var failures = new TreeMap<Long, String>();
     long done = 0;
     for (long segment : segments) {
       progress.accept(done++, (long) segments.size());
-      calls.call(() -> client.rewrite(segment));
-    }
-    var gone = new ArrayList<Flaw>();
-    for (var flaw : silent) {
-      var left =
-          verify(reader(file), flaw.position(), flaw.position() + flaw.lengthBytes(), _ -> {});
-      if (left.stream().noneMatch(Flaw::damaged)) {
-        gone.add(flaw);
+      try {
+        calls.call(() -> client.rewrite(segment));
+        for (var flaw : silent) {
+          if (flaw.segment() == segment && isGone(file, flaw)) {
+            gone.add(flaw);
+          }
+        }
+      } catch (ClusterException e) {
+        failures.put(segment, String.valueOf(e.getMessage()));
       }
     }
-    return gone;
+    return new Mending(gone, failures);
+  }
+
+  private boolean isGone(FileVersion file, Flaw flaw) throws IOException {
+    var left = verify(reader(file), flaw.position(), flaw.position() + flaw.lengthBytes(), _ -> {});
+    return left.stream().noneMatch(Flaw::damaged);
   }
 
   @Override

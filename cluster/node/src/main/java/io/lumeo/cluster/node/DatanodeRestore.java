@@ -33,12 +33,15 @@ public final class DatanodeRestore {
   ///
   /// @param all whether to restore those of all datanodes
   /// @throws StorageException.Busy if the datanode runs
-  /// @throws StorageException.InvalidArgument if it is of another cluster
+  /// @throws StorageException.InvalidArgument if it is of another cluster, or a disk is another's
   public static Result run(
       DataBackup backup, NodeConfiguration node, boolean all, Progress progress)
       throws IOException {
     var saved = backup.metadata();
     requireSameCluster(node, saved.description());
+    for (var disk : ((NodeConfiguration.DatanodeRole) node.role()).disks()) {
+      DiskFolders.requireOwn(node, saved.description().cluster(), disk);
+    }
     var wanted =
         backup.extents().stream()
             .filter(it -> all || saved.state().isWanted(it.pid(), node.id()))

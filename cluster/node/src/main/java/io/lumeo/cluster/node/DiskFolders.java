@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 
 /// Opens the folders of a datanode's disks, and refuses those that are not what they should be.
@@ -20,6 +21,10 @@ final class DiskFolders {
   /// The name of an empty file goes on with the datanode and its cluster. A name cannot be torn.
   private static final String OWNER = "owner.";
 
+  /// In the data folder, an empty file of this name and a uuid for each cluster that the datanode
+  /// has run in. Masters that are restored without their certificates have a new uuid.
+  private static final String MEMBER = "member-of.";
+
   private DiskFolders() {}
 
   /// Opens a disk unless its store is another datanode's, whose replicas this one would take for
@@ -27,27 +32,48 @@ final class DiskFolders {
   ///
   /// @param cluster the uuid
   static ExtentStore openOwn(NodeConfiguration node, String cluster, Disk disk) throws IOException {
-    var own = OWNER + node.id() + "@" + cluster;
-    var others =
-        names(disk.folder()).stream()
-            .filter(name -> name.startsWith(OWNER) && !name.equals(own))
-            .toList();
-    if (!others.isEmpty() && LoggedStore.exists(disk.folder())) {
-      throw new StorageException.InvalidArgument(
-          "%s is a disk of the datanode %s; give it back, or empty it"
-              .formatted(disk.folder(), others.getFirst().substring(OWNER.length())));
-    }
+    requireOwn(node, cluster, disk);
+    var own = mark(node, cluster);
     var store = open(node, disk);
     try {
-      for (var other : others) {
-        Files.delete(disk.folder().resolve(other));
-      }
+      Files.write(node.dataFolder().resolve(MEMBER + cluster), new byte[0]);
       Files.write(disk.folder().resolve(own), new byte[0]);
+      for (var name : names(disk.folder())) {
+        if (name.startsWith(OWNER) && !name.equals(own)) {
+          Files.delete(disk.folder().resolve(name));
+        }
+      }
     } catch (IOException e) {
       // A file system that is full must still give its replicas.
       LOG.log(Level.WARNING, "the disk {0} is not marked as in use: {1}", disk.name(), e);
     }
     return store;
+  }
+
+  /// Refuses a store that is marked by another datanode, or in a cluster that is neither this one
+  /// nor one that the datanode has run in. Changes nothing.
+  static void requireOwn(NodeConfiguration node, String cluster, Disk disk) throws IOException {
+    if (!LoggedStore.exists(disk.folder())) {
+      return;
+    }
+    var own = new HashSet<>(List.of(mark(node, cluster)));
+    for (var name : names(node.dataFolder())) {
+      if (name.startsWith(MEMBER)) {
+        own.add(mark(node, name.substring(MEMBER.length())));
+      }
+    }
+    for (var name : names(disk.folder())) {
+      if (name.startsWith(OWNER) && !own.contains(name)) {
+        throw new StorageException.InvalidArgument(
+            "%s is a disk of the datanode %s, and may hold the only replicas; mount it there, or, if this datanode takes that one's place in a restored cluster, delete only the file %s"
+                .formatted(
+                    disk.folder(), name.substring(OWNER.length()), disk.folder().resolve(name)));
+      }
+    }
+  }
+
+  private static String mark(NodeConfiguration node, String cluster) {
+    return OWNER + node.id() + "@" + cluster;
   }
 
   /// The mount point of a disk that is not mounted is an empty folder, which must not be filled: so
@@ -104,7 +130,7 @@ final class DiskFolders {
       throw refusal(disk, "it is no folder that the datanode may write; give it to its user");
     }
     if (LoggedStore.exists(disk.folder())) {
-      throw refusal(disk, "it holds the replicas of a datanode; name another folder, or empty it");
+      throw refusal(disk, "it holds the replicas of a datanode; name an empty folder");
     }
     for (var name : names(disk.folder())) {
       // Of a store there can only be what an earlier attempt has left.

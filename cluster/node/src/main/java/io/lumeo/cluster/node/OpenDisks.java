@@ -69,7 +69,8 @@ final class OpenDisks {
   }
 
   /// Reads the configuration file again, and opens the disks that are new in it. If one of their
-  /// folders is refused, none is opened.
+  /// folders is refused, none is opened. If one fails to open, those before it stay, and the
+  /// failure names them.
   ///
   /// @param user is given each disk that is opened
   synchronized DatanodeRoutes.AddedDisks addNew(Consumer<Datanode.Disk> user) throws IOException {
@@ -93,7 +94,18 @@ final class OpenDisks {
       requireKept(wanted.disks());
     }
     for (var disk : fresh) {
-      user.accept(open(disk, 0));
+      try {
+        user.accept(open(disk, 0));
+      } catch (IOException e) {
+        var added = names(fresh.subList(0, fresh.indexOf(disk)));
+        throw new StorageException.Failed(
+            "the disk %s cannot be opened: %s; added so far: %s; mend it, and add the rest again"
+                .formatted(
+                    disk.name(),
+                    e.getMessage(),
+                    added.isEmpty() ? "none" : String.join(", ", added)),
+            e);
+      }
       role =
           Records.with(
               role, "disks", Stream.concat(role.disks().stream(), Stream.of(disk)).toList());
