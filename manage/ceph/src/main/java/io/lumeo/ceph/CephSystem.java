@@ -222,6 +222,12 @@ final class CephSystem implements StorageSystem {
     return fields;
   }
 
+  /// A client that has not written yet holds no lock, and only watches the image.
+  @Override
+  public boolean isInUse(String volume) throws StorageFailure {
+    return witness().user(locate(volume).get(volume)).isPresent();
+  }
+
   // --- space
 
   @Override

@@ -57,7 +57,7 @@ public interface StorageSystem {
   /// Whether anybody has a volume open now, or may have. A system whose inventory does not see
   /// every client asks here.
   ///
-  /// @param volume its uuid; one that is gone is not in use
+  /// @param volume its uuid
   default boolean isInUse(String volume) throws StorageFailure {
     var now = outline();
     return now.isStale() || now.volume(volume).filter(Volume::open).isPresent();

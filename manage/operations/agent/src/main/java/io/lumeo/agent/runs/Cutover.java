@@ -62,10 +62,14 @@ public final class Cutover {
   /// @param mayBeInUse whether the writer will be stopped or waited for
   public void rehearse(boolean mayBeInUse) throws StorageFailure, IOException {
     if (migration.arrivedIn(run.there()).isEmpty()) {
-      run.check();
-      if (!mayBeInUse) {
-        checkUnused();
-      }
+      check(mayBeInUse);
+    }
+  }
+
+  private void check(boolean mayBeInUse) throws StorageFailure, IOException {
+    run.check();
+    if (!mayBeInUse) {
+      checkUnused();
     }
   }
 
@@ -83,7 +87,7 @@ public final class Cutover {
           run.settle(run.context().host());
           run.settle(run.target());
           if (migration.arrivedIn(run.there()).isEmpty()) {
-            rehearse(stop.isPresent() || patience.isPositive());
+            check(stop.isPresent() || patience.isPositive());
             stopWriter(stop, patience);
             var draft = draftBehindFence();
             run.apply(run.target(), new Change.Rename(draft.uuid(), migration.settings().name()));
@@ -180,7 +184,7 @@ public final class Cutover {
     var volume = run.volume(here);
     var name = migration.marked(here, volume.pool(), migration.source().name() + "-last-");
     var last =
-        run.snapshot(run.context().host(), volume, name, new TreeSet<>(List.of(migration.tag())));
+        run.snapshot(run.context().host(), here, volume, name, new TreeSet<>(List.of(migration.tag())));
     var before = copied.flatMap(here::volume);
     if (before.isEmpty() || differ(last, before.get())) {
       throw new Busy(
@@ -205,6 +209,7 @@ public final class Cutover {
     var draft = run.make(run.target(), clone, copy);
     run.snapshot(
         run.target(),
+        there.inventory(),
         draft,
         migration.marked(there.inventory(), draft.pool(), migration.settings().name() + "-first-"),
         new TreeSet<>(List.of(migration.tag(), OwnTags.sameAs(last.uuid()))));

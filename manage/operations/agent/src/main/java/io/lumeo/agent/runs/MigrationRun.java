@@ -80,7 +80,7 @@ public record MigrationRun(
     var run = new RunKey(migration.id(), context.now().truncatedTo(ChronoUnit.SECONDS));
     var tags = SnapshotTags.of(run, volume.uuid(), new TreeSet<>());
     tags.remove(OwnTags.MANAGED); // whoever makes it says so
-    return snapshot(context.host(), volume, here.snapshotName(volume, context.now()), tags);
+    return snapshot(context.host(), here, volume, here.snapshotName(volume, context.now()), tags);
   }
 
   /// Completes the copy that was cut short, if one was; then takes a snapshot and carries that.
@@ -89,7 +89,7 @@ public record MigrationRun(
   public Copied catchUp(Progress progress) throws StorageFailure, IOException {
     long resumed = 0;
     var begun = CopyBacklog.begun(there());
-    for (var snapshot : snapshots(here())) {
+    for (var snapshot : begun.isEmpty() ? List.<Volume>of() : snapshots(here())) {
       if (begun.contains(snapshot.uuid())) {
         resumed += carry(snapshot, progress).carriedBytes();
       }
@@ -195,9 +195,9 @@ public record MigrationRun(
   }
 
   /// Takes a read-only snapshot under the wanted name, or a similar one.
-  Volume snapshot(HostSetup host, Volume volume, String wanted, SortedSet<String> tags)
+  Volume snapshot(HostSetup host, Inventory seen, Volume volume, String wanted, SortedSet<String> tags)
       throws StorageFailure {
-    var name = CopyTarget.on(host, Optional.of(volume.pool())).freeName(wanted);
+    var name = new CopyTarget(host, seen, seen.pool(volume.pool()).orElseThrow()).freeName(wanted);
     var change = new Change.CreateSnapshot(volume.uuid(), name, null, false, true, tags);
     return make(host, change, volume.uuid());
   }
@@ -266,10 +266,11 @@ public record MigrationRun(
   ///
   /// @return what stays, in sentences
   List<String> deleteDrafts() throws StorageFailure {
-    var draft = migration.draftName(there());
+    var there = there();
+    var draft = migration.draftName(there);
     Predicate<Volume> isOwn = one -> one.tags().contains(migration.tag());
-    var left = new ArrayList<>(delete(target, isOwn.and(Volume::isSnapshot)));
-    left.addAll(delete(target, isOwn.and(one -> one.name().equals(draft))));
+    var left = new ArrayList<>(delete(target, there.inventory(), isOwn.and(Volume::isSnapshot)));
+    left.addAll(delete(target, there.inventory(), isOwn.and(one -> one.name().equals(draft))));
     left.addAll(delete(context.host(), isOwn.and(Volume::isSnapshot)));
     return left;
   }
@@ -290,13 +291,17 @@ public record MigrationRun(
         && (volume.isSnapshot() || OwnTags.isArriving(volume.tags()));
   }
 
+  private List<String> delete(HostSetup host, Predicate<Volume> unwanted) throws StorageFailure {
+    return delete(host, host.system().outline(), unwanted);
+  }
+
   /// The newest goes first, as it may be built on the one before. One that is in use, or that
   /// somebody else holds, stays.
-  private List<String> delete(HostSetup host, Predicate<Volume> unwanted) throws StorageFailure {
+  private List<String> delete(HostSetup host, Inventory seen, Predicate<Volume> unwanted) throws StorageFailure {
     var hold = new TreeSet<>(List.of(OwnTags.hold(migration.copies().id())));
     var left = new ArrayList<String>();
     var volumes =
-        host.system().outline().volumes().stream()
+        seen.volumes().stream()
             .filter(unwanted)
             .sorted(Comparator.comparing(SnapshotCopier::takenAt))
             .toList();

@@ -333,7 +333,7 @@ class MigrationTest {
   void theWayBackCarriesOnlyTheDifferenceAndIsResumed() throws Exception {
     var moved = finish().volume();
     far.overwrite(moved.uuid(), new Extent(MIB, MIB));
-    var snapshot = run().snapshot(Workplace.host(far), moved, "later", new TreeSet<>());
+    var snapshot = run().snapshot(Workplace.host(far), far.contents(), moved, "later", new TreeSet<>());
     var pool = near.contents().pool("thin").orElseThrow().uuid();
     var request = new CopyRequest(snapshot.uuid(), pool, "back", new TreeSet<>(), "back");
     var copier =
