@@ -10,8 +10,10 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileOwnerAttributeView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -155,9 +157,14 @@ public final class ChangeLocks {
       Files.createDirectories(folder);
       var channel =
           FileChannel.open(
-              file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+              file,
+              StandardOpenOption.CREATE,
+              StandardOpenOption.READ,
+              StandardOpenOption.WRITE,
+              LinkOption.NOFOLLOW_LINKS);
       try {
         lock(channel, file, what);
+        giveToOwnerOfFolder(file);
         return channel;
       } catch (StorageFailure | IOException | RuntimeException e) {
         channel.close(); // open, it would hold the lock for as long as this process lives
@@ -168,6 +175,18 @@ public final class ChangeLocks {
           "cannot lock %s by %s: %s; check that the state folder is there and writable"
               .formatted(what, file, e.getMessage()),
           e);
+    }
+  }
+
+  /// Or a server that is not root could never take a lock that root's command has made.
+  private void giveToOwnerOfFolder(Path file) throws IOException {
+    if ("root".equals(System.getProperty("user.name"))) {
+      var view =
+          Files.getFileAttributeView(file, FileOwnerAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+      var owner = Files.getOwner(folder);
+      if (!view.getOwner().equals(owner)) {
+        view.setOwner(owner);
+      }
     }
   }
 

@@ -95,7 +95,9 @@ class MigrationIT {
       guest.expectWritten("data");
       model = export("data");
       assertThat(guest.output("cat /run/sum")).startsWith(sum(model));
-      assertThat(guest.output("ls /dev/vg")).as("the old one is inactive").doesNotContain("data");
+      assertThat(guest.output("dmsetup ls"))
+          .as("the old one is inactive")
+          .doesNotContain("vg-data");
 
       moveBackWhileQemuWrites(shell);
 
@@ -114,9 +116,11 @@ class MigrationIT {
     var writer = new FutureTask<>(() -> keepWriting(socket, stopped));
     try (var _ =
         Tool.named("qemu-nbd")
-            .start("--persistent", "--format=raw", "--socket=" + socket, ceph.qemuAddress("rbd/data"))
+            .start(
+                "--persistent", "--format=raw", "--socket=" + socket, ceph.qemuAddress("rbd/data"))
             .await(() -> ceph.rbd("status", "data").contains("watcher=") && Files.exists(socket))) {
-      assertThat(shell.run("lumeo migration start ceph:data host", "back")).contains(" 0 B carried");
+      assertThat(shell.run("lumeo migration start ceph:data host", "back"))
+          .contains(" 0 B carried");
       assertThat(shell.run("! lumeo migration finish ceph:data", "a client that has not written"))
           .contains("is in use");
       Thread.ofPlatform().daemon().start(writer);
@@ -176,9 +180,12 @@ class MigrationIT {
   /// Returns what the start has said.
   private String move(String from, String to) {
     var config = folder.resolve("lumeo.yaml");
-    var started = WholeCommand.run("migration", "start", from + ":disk", to, "--config", config).expectSuccess();
+    var started =
+        WholeCommand.run("migration", "start", from + ":disk", to, "--config", config)
+            .expectSuccess();
     var finished =
-        WholeCommand.run("migration", "finish", from + ":disk", "--wait", "10m", "--config", config).expectSuccess();
+        WholeCommand.run("migration", "finish", from + ":disk", "--wait", "10m", "--config", config)
+            .expectSuccess();
     assertThat(finished.stdout()).contains(" 0 B carried").doesNotContain(" stays on ");
     return started.stdout();
   }

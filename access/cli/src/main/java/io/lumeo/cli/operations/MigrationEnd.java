@@ -55,8 +55,8 @@ record MigrationEnd(Migrations migrations) {
           var progress = migrations.session().transferLine(migrations.options().output())) {
         finished = new Cutover(migrations.run(place, sides), progress).finish(stop, patience);
       }
-      remove(file, sides, "finished");
       print(address, sides, finished);
+      remove(file, sides, "finished");
     }
     return ExitCode.OK.code();
   }
@@ -157,6 +157,6 @@ record MigrationEnd(Migrations migrations) {
   private void remove(ConfigurationFile file, Sides sides, String how)
       throws StorageFailure, IOException {
     var id = sides.migration().id();
-    migrations.edit(file, "%s is %s".formatted(id, how), editor -> editor.remove(id));
+    migrations.edit(file, "%s is %s".formatted(id, how), editor -> editor.without(id));
   }
 }

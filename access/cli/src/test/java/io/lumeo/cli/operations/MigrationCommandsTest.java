@@ -153,6 +153,8 @@ class MigrationCommandsTest {
     lumeo.ok("migration start old:photos new");
     lumeo.fails(4, "moves to new:photos already", "migration start old:photos here");
     assertThat(lumeo.ok("migration finish old:photos --dry-run")).startsWith("would");
+    var id = lumeo.ok("migration list").replaceAll("(?s).*(move-\\S+).*", "$1");
+    lumeo.fails(4, "is a migration", "policy remove %s --yes".formatted(id));
     lumeo.fails(2, "say --yes", "migration cancel old:photos");
     assertThat(lumeo.ok("migration list")).contains("copying");
 

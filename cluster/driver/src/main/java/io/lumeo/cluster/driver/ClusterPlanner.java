@@ -38,11 +38,11 @@ record ClusterPlanner(String pool, Catalogue volumes, Drafting draft) {
       case Change.Delete c -> trash.delete(c);
       case Change.Activate c when c.active() ->
           draft.note("'%s' can be used already", volumes.get(c.volume()).name());
+      case Change.Activate c -> shutOutGateways(c.volume(), creation);
       case Change.GrowFileSystem _ -> throw seesNoFileSystems();
       case Change.ExtendPoolData _, Change.AddDevices _, Change.SetSelfExtension _ ->
           throw new Unsupported("a cluster grows with its disks; add a disk or a datanode");
-      case Change.Activate _,
-          Change.ShrinkVolume _,
+      case Change.ShrinkVolume _,
           Change.SetQuota _,
           Change.ExtendSnapshotStore _,
           Change.Unlock _,
@@ -117,6 +117,22 @@ record ClusterPlanner(String pool, Catalogue volumes, Drafting draft) {
       draft.delete(snapshot);
     }
     return draft;
+  }
+
+  /// A gateway that was cut off keeps its clients, and would resume its lease when it is back. A
+  /// rollback ends that right and is refused under a lease; this one is to the present content.
+  private Drafting shutOutGateways(String uuid, CreationPlans creation) throws StorageFailure {
+    var volume = volumes.writable(uuid);
+    var name = "lumeo-fence-" + volume.uuid();
+    creation.snapshots(
+        List.of(new Change.CreateSnapshot(uuid, name, null, true, true, new TreeSet<>())));
+    var present = draft.made(name);
+    return draft
+        .step(
+            "roll '%s' back to '%s'".formatted(volume.name(), name),
+            new VolumeChange.Rollback(volume.uuid(), present))
+        .step("remove '%s' for good".formatted(name), new VolumeChange.Delete(present))
+        .note("its clients so far cannot go on; new ones can connect");
   }
 
   private Drafting trim(Change.Trim change) throws StorageFailure {

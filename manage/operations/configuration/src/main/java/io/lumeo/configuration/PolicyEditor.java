@@ -163,7 +163,18 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
   }
 
   /// The files without a policy. Its snapshots are not touched.
+  ///
+  /// @throws StorageFailure.Refused for a migration, whose volume may be fenced
   public List<SourceText> remove(String id) throws StorageFailure {
+    if (configuration.policy(id).migration().isPresent()) {
+      throw new StorageFailure.Refused(
+          "policy '%1$s' is a migration; end it: lumeo migration cancel %1$s".formatted(id));
+    }
+    return without(id);
+  }
+
+  /// The same for any policy, also that of a migration that has ended.
+  public List<SourceText> without(String id) throws StorageFailure {
     var place = place(configuration.policy(id).id());
     var file = place.file().remove(POLICIES, place.index()).source();
     boolean isEmpty =

@@ -89,8 +89,7 @@ public final class Cutover {
           if (migration.arrivedIn(run.there()).isEmpty()) {
             check(stop.isPresent() || patience.isPositive());
             stopWriter(stop, patience);
-            var draft = draftBehindFence();
-            run.apply(run.target(), new Change.Rename(draft.uuid(), migration.settings().name()));
+            commit(draftBehindFence());
           }
           return conclude();
         });
@@ -101,6 +100,11 @@ public final class Cutover {
       throws StorageFailure, IOException, InterruptedException {
     if (isInUse()) {
       var _ = run.catchUp(progress);
+    } else {
+      var here = run.here();
+      if (migration.isFenced(here, run.volume(here))) {
+        return; // a finish that was killed has stopped it
+      }
     }
     var context = run.context();
     if (stop.isPresent()) {
@@ -150,16 +154,40 @@ public final class Cutover {
       carriedBytes = copied.carriedBytes();
       return draft(copied.volume(), lastSnapshot(copied.volume()));
     } catch (StorageFailure | IOException | RuntimeException failure) {
-      try {
-        run.unfence();
-      } catch (StorageFailure stillFenced) {
-        failure.addSuppressed(stillFenced);
-        throw new StorageFailure.Partial(
-            "%s; the volume stays fenced until the migration is finished or cancelled"
-                .formatted(failure.getMessage()),
-            failure);
-      }
+      unfenceAfter(failure, false);
       throw failure;
+    }
+  }
+
+  private void commit(Volume draft) throws StorageFailure {
+    try {
+      run.apply(run.target(), new Change.Rename(draft.uuid(), migration.settings().name()));
+    } catch (StorageFailure failure) {
+      if (unfenceAfter(failure, true)) {
+        throw failure;
+      }
+    }
+  }
+
+  /// Takes the fence away, unless the new volume has its name in spite of the failure.
+  ///
+  /// @return whether it did
+  private boolean unfenceAfter(Exception failure, boolean mayHaveArrived) throws StorageFailure {
+    try {
+      if (mayHaveArrived) {
+        run.settle(run.target());
+        if (migration.arrivedIn(run.there()).isPresent()) {
+          return false;
+        }
+      }
+      run.unfence();
+      return true;
+    } catch (StorageFailure stillFenced) {
+      failure.addSuppressed(stillFenced);
+      throw new StorageFailure.Partial(
+          "%s; the volume stays fenced until the migration is finished or cancelled"
+              .formatted(failure.getMessage()),
+          failure);
     }
   }
 
@@ -184,7 +212,8 @@ public final class Cutover {
     var volume = run.volume(here);
     var name = migration.marked(here, volume.pool(), migration.source().name() + "-last-");
     var last =
-        run.snapshot(run.context().host(), here, volume, name, new TreeSet<>(List.of(migration.tag())));
+        run.snapshot(
+            run.context().host(), here, volume, name, new TreeSet<>(List.of(migration.tag())));
     var before = copied.flatMap(here::volume);
     if (before.isEmpty() || differ(last, before.get())) {
       throw new Busy(
@@ -218,19 +247,18 @@ public final class Cutover {
 
   /// What follows the commit; all of it can be repeated.
   private Finished conclude() throws StorageFailure {
-    var uuid = arrived(run.there()).uuid();
-    run.applyIfSupported(run.target(), new Change.Activate(uuid, true));
-    run.applyIfSupported(run.target(), new Change.Maintain(uuid, Change.Maintenance.AUTOACTIVATE));
+    run.activate(arrived(run.there()));
     var here = run.here();
     var old = migration.volumeIn(here);
     var last =
         here.snapshotsOf(migration.settings().volume()).stream()
             .filter(one -> one.tags().contains(migration.tag()))
             .findFirst();
-    if (old.isPresent() && (isInUse() || last.isEmpty() || differ(run.snapshot(), last.get()))) {
-      throw new StorageFailure.Refused(
-          "%s has moved, but %s may have been written to since; to carry that, delete the new volume and finish again; to do without it, cancel the migration, which leaves both volumes"
-              .formatted(migration.source().name(), here.nameOf(old.get())));
+    if (old.isPresent()) {
+      checkUnused();
+      if (last.isEmpty() || differ(run.snapshot(), last.get())) {
+        throw writtenAfterCommit(here.nameOf(old.get()));
+      }
     }
     var left = run.deleteSnapshotsAndCopies();
     var there = run.there();
@@ -246,6 +274,38 @@ public final class Cutover {
             .map(PolicySettings::id)
             .toList();
     return new Finished(volume, old, last, carriedBytes, unselecting, left);
+  }
+
+  /// The new volume may have been in use for days, if a finish was killed.
+  private StorageFailure writtenAfterCommit(String old) throws StorageFailure {
+    return new StorageFailure.Refused(
+        "%s has moved, but %s may have been written to since; %s; to do without it, cancel the migration, which leaves both volumes"
+            .formatted(
+                migration.source().name(),
+                old,
+                isNewUntouched()
+                    ? "to carry that, delete the new volume and finish again"
+                    : "so may the new volume, so delete neither before you have compared them"));
+  }
+
+  private boolean isNewUntouched() throws StorageFailure {
+    var there = run.there();
+    var volume = arrived(there);
+    var system = run.target().system();
+    var first =
+        there.inventory().snapshotsOf(volume.uuid()).stream()
+            .filter(one -> OwnTags.sameAsIn(one.tags()).isPresent())
+            .findFirst();
+    if (first.isEmpty() || system.isInUse(volume.uuid())) {
+      return false;
+    }
+    var name = migration.marked(there.inventory(), volume.pool(), "lumeo-check-");
+    var now = run.snapshot(run.target(), there.inventory(), volume, name, new TreeSet<>());
+    try {
+      return system.delta(now.uuid(), first.get().uuid()).isEmpty();
+    } finally {
+      run.apply(run.target(), new Change.Delete(now.uuid()));
+    }
   }
 
   private Volume arrived(CopyTarget there) throws StorageFailure {

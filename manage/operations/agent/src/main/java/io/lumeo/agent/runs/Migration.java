@@ -60,7 +60,7 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
   ///
   /// @return empty if somebody has it
   public Optional<ChangeLocks.Held> lockIfFree(Configuration configuration) throws StorageFailure {
-    return new ChangeLocks(configuration.state().resolve("migrations")).takeIfFree(id(), id());
+    return new ChangeLocks(configuration.state()).takeIfFree(id(), id());
   }
 
   /// The volume that moves, unless it was deleted.

@@ -55,6 +55,12 @@ public record MigrationRun(
           "%s is not thin, so nobody can tell which of its blocks have changed; copy its files"
               .formatted(here.nameOf(volume)));
     }
+    var first = migration.source().name().text();
+    if (!volume.name().equals(first) && !migration.isFenced(here, volume)) {
+      throw new StorageFailure.Refused(
+          "%s was renamed during its migration; call it %s again"
+              .formatted(here.nameOf(volume), first));
+    }
     if (volume.pool().equals(there.pool().uuid())) {
       throw new StorageFailure.Refused(
           "%s is in that pool already; name another".formatted(here.nameOf(volume)));
@@ -136,7 +142,10 @@ public record MigrationRun(
           var arrived = migration.arrivedIn(there);
           var left = new ArrayList<String>();
           if (arrived.isPresent()) {
-            left.add("%s stays on %s".formatted(there.nameOf(arrived.get().name()), target.name()));
+            activate(arrived.get());
+            left.add(
+                "it has moved to %s on %s"
+                    .formatted(there.nameOf(arrived.get().name()), target.name()));
             fenced.ifPresent(
                 old -> left.add("%s stays on %s".formatted(here.nameOf(old), context.name())));
           } else {
@@ -195,7 +204,8 @@ public record MigrationRun(
   }
 
   /// Takes a read-only snapshot under the wanted name, or a similar one.
-  Volume snapshot(HostSetup host, Inventory seen, Volume volume, String wanted, SortedSet<String> tags)
+  Volume snapshot(
+      HostSetup host, Inventory seen, Volume volume, String wanted, SortedSet<String> tags)
       throws StorageFailure {
     var name = new CopyTarget(host, seen, seen.pool(volume.pool()).orElseThrow()).freeName(wanted);
     var change = new Change.CreateSnapshot(volume.uuid(), name, null, false, true, tags);
@@ -223,6 +233,12 @@ public record MigrationRun(
     } catch (StorageFailure.Unsupported _) {
       // Its volumes have no such state.
     }
+  }
+
+  /// Makes the new volume usable, also after a boot.
+  void activate(Volume arrived) throws StorageFailure {
+    applyIfSupported(target, new Change.Activate(arrived.uuid(), true));
+    applyIfSupported(target, new Change.Maintain(arrived.uuid(), Change.Maintenance.AUTOACTIVATE));
   }
 
   /// Ends the plans of a killed finish. An agent would do so later, and fence a volume that is in
@@ -297,7 +313,8 @@ public record MigrationRun(
 
   /// The newest goes first, as it may be built on the one before. One that is in use, or that
   /// somebody else holds, stays.
-  private List<String> delete(HostSetup host, Inventory seen, Predicate<Volume> unwanted) throws StorageFailure {
+  private List<String> delete(HostSetup host, Inventory seen, Predicate<Volume> unwanted)
+      throws StorageFailure {
     var hold = new TreeSet<>(List.of(OwnTags.hold(migration.copies().id())));
     var left = new ArrayList<String>();
     var volumes =

@@ -34,8 +34,15 @@ public record ResolvedPolicy(PolicySettings settings, Timetable timetable) {
     return "policy:" + id();
   }
 
-  /// The volumes that it selects on a host.
+  /// The volumes that it selects on a host. A migration stays with its volume, whatever its name.
   public List<Volume> volumes(String host, Inventory inventory) {
+    var migration = Migration.of(settings).orElse(null);
+    if (migration != null) {
+      return migration.volumeIn(inventory).stream()
+          .filter(volume ->
+              migration.source().host().matches(host) && !migration.isFenced(inventory, volume))
+          .toList();
+    }
     return VolumeSelection.selected(host, inventory, settings.volumes(), settings.except());
   }
 

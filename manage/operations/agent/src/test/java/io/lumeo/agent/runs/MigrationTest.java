@@ -213,8 +213,9 @@ class MigrationTest {
 
       if (hasMoved) {
         assertThat(left)
-            .containsExactly("vg1/home stays on far", "vg0/home-moved-abc123 stays on host");
-        assertThat(names(near)).contains("home-moved-abc123");
+            .containsExactly(
+                "it has moved to vg1/home on far", "vg0/home-moved-abc123 stays on host");
+        assertThat(far.contents().volume("vg1/home").orElseThrow().active()).isTrue();
       } else {
         assertThat(left).isEmpty();
         assertThat(names(far)).isEmpty();
@@ -252,7 +253,9 @@ class MigrationTest {
         assertMoved(finish());
         beforeCommit++;
       } else {
-        assertThat(thrown.get()).hasMessageContaining("may have been written to since");
+        assertThat(thrown.get()).hasMessageContaining("delete the new volume and finish again");
+        far.overwrite(moved.get().uuid(), new Extent(0, 1 << 16));
+        assertThatThrownBy(this::finish).hasMessageContaining("delete neither");
         far.apply(far.plan(new Change.Delete(moved.get().uuid())), Progress.none());
         assertMoved(finish());
         afterCommit++;
@@ -270,16 +273,30 @@ class MigrationTest {
   }
 
   @Test
-  void aFailureBeforeTheCommitGivesTheVolumeBack() {
-    var thrown =
-        finishWith(
-            4,
-            () -> {
-              throw new StorageFailure.Unreachable("the line is down");
-            });
+  void aFailureUpToTheCommitGivesTheVolumeBack() {
+    Event cut =
+        () -> {
+          throw new StorageFailure.Unreachable("the line is down");
+        };
+    for (int change = 0; ; change++) {
+      assertThat(finishWith(change, cut).orElseThrow().orElseThrow())
+          .hasMessage("the line is down");
+      if (names(far).contains("home")) {
+        return;
+      }
+      assertThat(near.contents().volume("vg0/home").orElseThrow().active()).isTrue();
+    }
+  }
 
-    assertThat(thrown.orElseThrow().orElseThrow()).hasMessage("the line is down");
-    assertThat(near.contents().volume("vg0/home").orElseThrow().active()).isTrue();
+  @Test
+  void aRenamedVolumeIsStillCopiedAndNotFinished() throws StorageFailure {
+    near.apply(near.plan(new Change.Rename(home, "other")), Progress.none());
+    near.thinVolume("thin", "home", GIB);
+
+    assertThat(ResolvedPolicy.of(migration().policy()).volumes("host", near.contents()))
+        .extracting(Volume::uuid)
+        .containsExactly(home);
+    assertThatThrownBy(this::finish).hasMessageContaining("call it home again");
   }
 
   @Test
@@ -333,7 +350,8 @@ class MigrationTest {
   void theWayBackCarriesOnlyTheDifferenceAndIsResumed() throws Exception {
     var moved = finish().volume();
     far.overwrite(moved.uuid(), new Extent(MIB, MIB));
-    var snapshot = run().snapshot(Workplace.host(far), far.contents(), moved, "later", new TreeSet<>());
+    var snapshot =
+        run().snapshot(Workplace.host(far), far.contents(), moved, "later", new TreeSet<>());
     var pool = near.contents().pool("thin").orElseThrow().uuid();
     var request = new CopyRequest(snapshot.uuid(), pool, "back", new TreeSet<>(), "back");
     var copier =
