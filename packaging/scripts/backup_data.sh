@@ -24,5 +24,7 @@ if [ -O "$LUMEO_DIR/s3.env" ]; then
   . "$LUMEO_DIR/s3.env"
   set +a
 fi
-lumeo cluster backup --data --keep "${days}d" "$folder"
-[ -z "${S3_URL:-}" ] || lumeo cluster backup --data --keep "${days}d" "${S3_URL%/}/data"
+status=0
+lumeo cluster backup --data --keep "${days}d" "$folder" || status=$?
+[ -z "${S3_URL:-}" ] || lumeo cluster backup --data --keep "${days}d" "${S3_URL%/}/data" || status=$?
+exit "$status"

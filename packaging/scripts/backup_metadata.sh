@@ -23,5 +23,7 @@ if [ -O "$LUMEO_DIR/s3.env" ]; then
   . "$LUMEO_DIR/s3.env"
   set +a
 fi
-lumeo cluster backup --keep "${days}d" "$folder"
-[ -z "${S3_URL:-}" ] || lumeo cluster backup --keep "${days}d" "${S3_URL%/}/metadata"
+status=0
+lumeo cluster backup --keep "${days}d" "$folder" || status=$?
+[ -z "${S3_URL:-}" ] || lumeo cluster backup --keep "${days}d" "${S3_URL%/}/metadata" || status=$?
+exit "$status"

@@ -53,6 +53,7 @@ class FileRecoveryTest {
         long junk = put(files, "single/junk", SPAN + (1 << 20));
         cluster.lumeo("cluster backup DIR/metadata");
 
+        put(files, "replaced", 15);
         forge(admin, files, put(files, "replaced", 20));
         put(files, "一/whole spans", 2 * SPAN);
         upload = files.beginUpload("parts", Map.of()).id();
@@ -67,12 +68,15 @@ class FileRecoveryTest {
           .contains("missing file: single/moved", "kept as they are: ~segment-", "fragments of");
       try (var files = ClusterFiles.open(admin)) {
         assertThatThrownBy(() -> read(files, "single/junk")).hasMessageContaining("they are gone");
+        assertThat(cluster.run("cluster recover-files -n --discard --yes").output())
+            .contains("no note names its bytes", "the segments are kept");
+        files.delete("single/junk", Precondition.NONE);
         assertThat(cluster.lumeo("cluster recover-files -n")).contains("to be recovered as lost+");
         assertThat(files.head("lost+found/replaced")).isEmpty();
         assertThat(cluster.refused(ExitCode.USAGE, "cluster recover-files --in-place"))
             .contains("--yes");
         assertThat(cluster.lumeo("cluster recover-files --in-place --discard --yes"))
-            .contains("its end may be missing")
+            .contains("its end may be missing", "as lost+found/earlier-")
             .doesNotContain("forged");
 
         uploaded.remove("single/junk");

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.zip.GZIPInputStream;
@@ -21,6 +22,12 @@ final class MetadataArchive {
 
   /// Its two, and the empty records after them: reading past those proves the checksum of gzip.
   private static final int MAX_FILES = 5;
+
+  /// The most bytes of each: what fits the heap of a master.
+  private static final Map<String, Integer> LIMITS =
+      Map.of(
+          SavedMetadata.FOLDER + "/" + SavedMetadata.DESCRIPTION, 1 << 20,
+          SavedMetadata.FOLDER + "/" + SavedMetadata.STATE, 1 << 30);
 
   // Fields of a header of POSIX ustar, by their offsets.
   private static final int MODE = 100;
@@ -51,7 +58,11 @@ final class MetadataArchive {
         var header = Arrays.copyOf(tar.readNBytes(RECORD_BYTES), RECORD_BYTES);
         if (header[0] != 0) {
           int length = Integer.parseInt(text(header, SIZE, TIME), 8);
-          files.put(text(header, 0, MODE), tar.readNBytes(length));
+          var name = text(header, 0, MODE);
+          if (length > LIMITS.getOrDefault(name, -1) || files.containsKey(name)) {
+            throw new IOException("it has a file that no archive has");
+          }
+          files.put(name, tar.readNBytes(length));
           tar.skipNBytes(Math.floorMod(-length, RECORD_BYTES));
         }
       }

@@ -136,7 +136,8 @@ final class Compactor {
                   .read(Chunk.unproved(segment, end - length, length))
                   .thenApply(bytes ->
                       Note.decode(bytes.toArray(JAVA_BYTE), key, end - length, geometry)
-                          .filter(note -> !note.name().equals(FileName.NONE)));
+                          .filter(note -> !note.name().equals(FileName.NONE))
+                          .map(it -> new Note(it.at(), it.name().moved(), it.etag(), it.spans())));
         });
   }
 

@@ -1,5 +1,7 @@
 package io.lumeo.cluster.files;
 
+import static java.util.function.BinaryOperator.maxBy;
+
 import io.lumeo.cluster.files.LostSegments.Lost;
 import io.lumeo.cluster.files.NoteScan.Noted;
 import io.lumeo.cluster.files.RecoveredFile.State;
@@ -19,8 +21,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -38,7 +43,7 @@ public final class FileRecovery {
   ///
   /// @param files ascending by path
   /// @param segments those in the report of the restore that are known to be segments of files
-  /// @param problems one for each segment that could not be read to its end
+  /// @param problems what may have kept files from being found
   public record Result(List<RecoveredFile> files, List<String> segments, List<String> problems) {
     /// Whether the segments hold no file that was found and is not stored.
     public boolean isComplete() {
@@ -46,7 +51,7 @@ public final class FileRecovery {
     }
   }
 
-  /// The latest upload of a path at once, or one upload in parts.
+  /// One content of a path, or one upload in parts.
   private record Version(List<Noted> parts) {
     FileName name() {
       return parts.getFirst().note().name();
@@ -70,9 +75,9 @@ public final class FileRecovery {
     }
   }
 
-  private record Key(String path, long upload) {
+  private record Key(String path, long upload, String etag) {
     static final Comparator<Key> ORDER =
-        Comparator.comparing(Key::path).thenComparingLong(Key::upload);
+        Comparator.comparing(Key::path).thenComparingLong(Key::upload).thenComparing(Key::etag);
   }
 
   private final AdminClient admin;
@@ -98,15 +103,30 @@ public final class FileRecovery {
   }
 
   private Result run(Progress progress) throws IOException {
-    var all = LostSegments.find(admin, report);
+    var problems = new ArrayList<String>();
+    var all = LostSegments.find(admin, report, problems);
     var scan = new NoteScan(files.geometry(), files::read);
-    var problems = scanAll(all, scan, progress);
+    problems.addAll(scanAll(all, scan, progress));
     var spans = new LostSpans(admin, files, all, scan);
     var versions = versions(scan.notes());
     var done = new ArrayList<RecoveredFile>();
+    var latest = new HashMap<String, Version>();
+    versions.stream()
+        .filter(it -> !it.isInParts())
+        .forEach(
+            it -> latest.merge(it.name().path(), it, maxBy(Comparator.comparing(Version::at))));
+    var saved = new HashSet<String>();
     for (var version : versions) {
       progress.report("recover the files", done.size(), versions.size());
-      done.add(recover(version, spans));
+      done.add(recover(version, version.equals(latest.get(version.name().path())), spans));
+      if (done.getLast().state() != State.LOST) {
+        saved.add(version.etag());
+      }
+    }
+    done.addAll(stillMissing(saved));
+    done.sort(Comparator.comparing(RecoveredFile::path));
+    if (report.missingFiles().size() >= RestoreReport.MOST_FILES_TOLD) {
+      problems.add("more files of the backup may be missing than the restore has listed");
     }
     var segments = new TreeSet<>(report.heldSegments());
     scan.notes().forEach(noted -> segments.add(noted.place().lost().id()));
@@ -135,23 +155,49 @@ public final class FileRecovery {
     for (var noted : notes) {
       var name = noted.note().name();
       uploads
-          .computeIfAbsent(new Key(name.path(), name.upload()), _ -> new TreeMap<>())
+          .computeIfAbsent(
+              new Key(name.path(), name.upload(), name.upload() == 0 ? noted.note().etag() : ""),
+              _ -> new TreeMap<>())
           .merge(
-              name.part(),
+              Math.max(0, name.part()),
               noted,
               (one, other) -> one.note().at().isAfter(other.note().at()) ? one : other);
     }
     return uploads.values().stream().map(it -> new Version(List.copyOf(it.values()))).toList();
   }
 
-  private RecoveredFile recover(Version version, LostSpans spans) throws IOException {
+  /// Compaction may have put their bytes, without a name, into segments that are to be given up.
+  ///
+  /// @param saved the etags of all that is recovered
+  private List<RecoveredFile> stillMissing(Set<String> saved) throws IOException {
+    var lost = new ArrayList<RecoveredFile>();
+    for (var path : report.missingFiles()) {
+      var file = files.head(path).orElse(null);
+      if (file != null
+          && !file.deleteMarker()
+          && isOfTheBackup(file)
+          && !saved.contains(file.etag())) {
+        var problem = "no note names its bytes; if it was deleted since, delete it again";
+        lost.add(
+            new RecoveredFile(path, file.sizeBytes(), file.modifiedAt(), State.LOST, "", problem));
+      }
+    }
+    return lost;
+  }
+
+  /// A later upload may have been refused, so earlier ones are kept too.
+  private RecoveredFile recover(Version version, boolean isLatest, LostSpans spans)
+      throws IOException {
     var path = version.name().path();
     var there = files.head(path);
     if (there.isPresent() && there.get().etag().equals(version.etag()) && isReadable(there.get())) {
       return told(version, State.PRESENT, path, "");
     }
-    boolean inPlace = order.inPlace() && !version.isInParts() && mayReplace(version, there);
-    var parts = version.isInParts() ? "upload-%d/".formatted(version.name().upload()) : "";
+    boolean inPlace = order.inPlace() && isLatest && mayReplace(version, there);
+    var parts =
+        version.isInParts()
+            ? "upload-%d/".formatted(version.name().upload())
+            : isLatest ? "" : "earlier-%s/".formatted(version.etag());
     var target = inPlace ? path : order.folder() + parts + path;
     try {
       if (!inPlace && files.head(target).filter(it -> isCopy(it, version)).isPresent()) {
@@ -193,7 +239,13 @@ public final class FileRecovery {
     return restoredAt == null || file.modifiedAt().isBefore(restoredAt);
   }
 
-  private static boolean mayReplace(Version version, Optional<FileVersion> there) {
+  /// A moved file may have lost its name before the backup, and no upload is later than the
+  /// restore.
+  private boolean mayReplace(Version version, Optional<FileVersion> there) {
+    var restoredAt = report.finishedAt();
+    if (version.name().isMoved() || restoredAt == null || version.at().isAfter(restoredAt)) {
+      return there.filter(it -> it.etag().equals(version.etag())).isPresent();
+    }
     return there.stream()
         .allMatch(it -> it.etag().equals(version.etag()) || it.modifiedAt().isBefore(version.at()));
   }

@@ -56,8 +56,10 @@ final class LostSegments {
     status = admin.call(new AdminRequest.Status(false));
   }
 
-  static List<Lost> find(AdminClient admin, RestoreReport report) throws IOException {
-    return new LostSegments(admin).of(report);
+  /// Adds to `problems` what may be a segment and cannot be read.
+  static List<Lost> find(AdminClient admin, RestoreReport report, List<String> problems)
+      throws IOException {
+    return new LostSegments(admin).of(report, problems);
   }
 
   /// A segment that the masters have, as they have it.
@@ -73,7 +75,7 @@ final class LostSegments {
     }
   }
 
-  private List<Lost> of(RestoreReport report) throws IOException {
+  private List<Lost> of(RestoreReport report, List<String> problems) throws IOException {
     var all = new ArrayList<Lost>();
     for (var name : report.heldSegments()) {
       var segment = known(admin, Segment.id(name));
@@ -91,7 +93,13 @@ final class LostSegments {
     }
     for (var found : report.found()) {
       var group = requireNonNull(holdings.get(found.id()));
-      for (var segment : group.isEmpty() ? List.<Segment>of() : readings(found, group)) {
+      var readings = group.isEmpty() ? List.<Segment>of() : readings(found, group);
+      if (readings.isEmpty() && mayBeSegment(found)) {
+        problems.add(
+            "%s cannot be read; start its datanodes, and if it is coded set a rule with its coding"
+                .formatted(found.id()));
+      }
+      for (var segment : readings) {
         all.add(lost(found.id(), group.getFirst().label().volume(), segment));
       }
     }
@@ -117,11 +125,17 @@ final class LostSegments {
     }
   }
 
+  private boolean mayBeSegment(RestoreReport.Found found) {
+    return found.kind() == RestoreReport.Kind.FRAGMENTS
+        || (found.kind() == RestoreReport.Kind.NEW_VOLUME
+            && found.sizeBytes() == status.geometry().extentBytes());
+  }
+
   private List<Segment> readings(RestoreReport.Found found, List<Holding> group)
       throws IOException {
     return switch (found.kind()) {
       case NEW_VOLUME ->
-          found.sizeBytes() == status.geometry().extentBytes()
+          mayBeSegment(found)
               ? List.of(new Segment(0, 0, Redundancy.DEFAULT, newest(0, group), null))
               : List.of();
       case FRAGMENTS -> stripes(group);
@@ -129,8 +143,9 @@ final class LostSegments {
     };
   }
 
-  /// Fragments do not say how many of them hold data, so each coding of the rules is tried. Of
-  /// several attempts at coding only the last can have been finished.
+  /// Fragments do not say how many of them hold data, so each coding of the rules is tried that has
+  /// their number and their sizes. Of several attempts at coding only the last can have been
+  /// finished.
   private List<Segment> stripes(List<Holding> group) throws IOException {
     long first = group.stream().mapToLong(LostSegments::firstPid).max().orElseThrow();
     var last = group.stream().filter(it -> firstPid(it) == first).toList();
@@ -146,15 +161,18 @@ final class LostSegments {
                     .mapToObj(number -> newest(number, last))
                     .toList(),
                 null))
-        .filter(stripe -> last.stream().allMatch(it -> it.label().slot() < count(stripe)))
+        .filter(stripe -> last.stream().allMatch(it -> fits(it, stripe)))
+        .filter(stripe -> !stripe.fragments().getLast().current().isEmpty())
         .filter(stripe -> present(stripe) >= stripe.data())
         .distinct()
         .map(stripe -> new Segment(0, 0, Redundancy.DEFAULT, stripe.fragments().getFirst(), stripe))
         .toList();
   }
 
-  private static int count(Stripe stripe) {
-    return stripe.fragments().size();
+  private static boolean fits(Holding fragment, Stripe stripe) {
+    int number = fragment.label().slot();
+    return number < stripe.fragments().size()
+        && fragment.report().mappedBlocks() == stripe.blocksOf(number);
   }
 
   private static long present(Stripe stripe) {

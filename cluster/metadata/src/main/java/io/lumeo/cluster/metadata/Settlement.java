@@ -31,8 +31,6 @@ public final class Settlement {
 
   private static final long PID_LEAP = 1L << 24;
 
-  private static final int MOST_FILES_TOLD = 1000;
-
   private record Adoption(VolumeRow row, FoundExtent found) {}
 
   private final Tables tables;
@@ -295,7 +293,7 @@ public final class Settlement {
             .collect(Collectors.toSet());
     tables.files.current.values().stream()
         .filter(file -> file.spans.stream().anyMatch(span -> gone.contains(span.segment)))
-        .limit(MOST_FILES_TOLD)
+        .limit(RestoreReport.MOST_FILES_TOLD)
         .forEach(file -> tables.backups.missingFiles.add(file.path));
   }
 

@@ -24,6 +24,8 @@ public record RestoreReport(
     List<Found> found,
     List<String> latecomers,
     List<String> suspendedKeys) {
+  /// The most that `missingFiles` has.
+  public static final int MOST_FILES_TOLD = 1000;
 
   /// The volumes of the segments that may have got files since the backup. Each stays as it is
   /// until it is discarded, which gives up only those files.
