@@ -263,8 +263,12 @@ final class PlantedFaults {
               "a segment is coded while it is written, so its fragments are of mixed generations",
               new Edit(
                   "metadata/StripeQueries",
-                  "segment.sealedAt != null && !segment.isSparse(tables.geometry) && Duration.between(segment.sealedAt, now).compareTo(coding.after()) >= 0",
+                  "segment.sealedAt != null && !segment.isSparse(tables.geometry)",
                   "segment.endBytes > 0"),
+              new Edit(
+                  "metadata/StripeQueries",
+                  "&& Duration.between(segment.sealedAt, now).compareTo(coding.after()) >= 0",
+                  ""),
               new Edit("metadata/Stripes", "!row.volume.snapshot() ||", ""),
               new Edit(
                   "metadata/Stripes",
