@@ -82,6 +82,22 @@ class ClusterVolumesTest {
   }
 
   @Test
+  void theFenceOfAMigrationIsRefusedUnderALeaseAndChangesNoContent() throws Exception {
+    cluster.lumeo("volume create db 8M");
+    cluster.write("db", 0, 7);
+    var fence = new Change.Activate(cluster.volume("db").uuid(), false);
+    try (var _ = cluster.connect("db")) {
+      assertThatThrownBy(() -> cluster.apply(fence)).isInstanceOf(StorageFailure.Busy.class);
+    }
+    cluster.awaitUnused("db");
+
+    cluster.apply(fence);
+
+    assertThat(cluster.system().inventory().volumes()).hasSize(1);
+    assertThat(cluster.read("db", 0)).isEqualTo(7);
+  }
+
+  @Test
   void whatCannotBeIsRefusedInOneLineBeforeAnythingIsDone() {
     cluster.lumeo("volume create db 1G");
 

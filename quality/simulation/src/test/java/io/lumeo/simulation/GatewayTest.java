@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToDoubleFunction;
@@ -335,6 +336,28 @@ class GatewayTest {
 
     story.assertFilled(story.volume, 2);
     cluster.await(story.volume.flush());
+  }
+
+  /// The fence of a migration.
+  @SeededTest(seeds = 1)
+  void afterARollbackToThePresentALeaseThatRanOutIsNotResumed(Random random) throws Exception {
+    var story = new Scenario(random);
+    var cluster = story.cluster;
+    cluster.pause("gateway-1");
+    var late = story.startWrite(0, 2);
+    cluster.runUntil("the lease has ended", () -> cluster.state().leases().isEmpty());
+    var present = new VolumeChange.SnapshotOf(VOLUME, "now", "now", new TreeSet<>());
+    cluster.submit(
+        new VolumeChange.Batch(
+            List.of(
+                new VolumeChange.Snapshot(List.of(present)),
+                new VolumeChange.Rollback(VOLUME, "now"),
+                new VolumeChange.Delete("now"))));
+
+    cluster.resume("gateway-1");
+
+    assertRefused(() -> cluster.await(late), Code.LEASE_LOST, "connect again");
+    assertThat(cluster.state().leases()).isEmpty();
   }
 
   @SeededTest(seeds = 3)
