@@ -50,7 +50,7 @@ class ClusterBackupInABucketTest {
 
       var first = ok("cluster backup --data " + URL).strip();
       assertThat(ok("cluster backup --data --keep 1d -o json " + URL))
-          .containsPattern("copied_?[bB]ytes\": 0");
+          .contains("\"copiedBytes\" : 0");
       var archive = ok("cluster backup " + URL).strip();
       assertThat(archive).matches(URL + "/metadata_backup_\\d{8}_\\d{6}.tar.gz");
       assertThat(drill(first).stdout()).contains("read 1 files", "passed");
