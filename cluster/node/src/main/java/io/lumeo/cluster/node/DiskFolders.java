@@ -86,7 +86,9 @@ final class DiskFolders {
               .formatted(disk.folder(), note));
     }
     FolderLock.makePrivate(disk.folder());
-    var store = LoggedStore.openOrSetAside(disk.folder(), capacityBytes(disk), Geometry.STANDARD);
+    var counter = DiskCounter.check(node.dataFolder(), disk.folder());
+    var logged = LoggedStore.openOrSetAside(disk.folder(), capacityBytes(disk), Geometry.STANDARD);
+    var store = new CountedStore(logged, counter, System::nanoTime);
     try {
       if (!disk.folder().startsWith(node.dataFolder()) && Files.notExists(note)) {
         ClusterFolder.write(note, disk.folder() + "\n");

@@ -63,6 +63,15 @@ public final class LoggedStore implements ExtentStore {
     return StoreFolder.holdsStore(dir);
   }
 
+  /// Moves the files of a store that is not open into a new folder inside `dir`, and returns that.
+  ///
+  /// @throws StorageException.Busy if it is open
+  public static Path setAside(Path dir) throws IOException {
+    try (var folder = StoreFolder.lock(dir)) {
+      return folder.setAside();
+    }
+  }
+
   @FunctionalInterface
   private interface Opening {
     LoggedStore open(StoreFolder folder, StoreFormat format) throws IOException;

@@ -1,0 +1,135 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.cluster.store.ExtentStore;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+
+/// A store that raises its [DiskCounter] when it is opened, when it is closed, and every few seconds
+/// while it is flushed. Thread-safe.
+final class CountedStore implements ExtentStore {
+  static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  private final ExtentStore store;
+  private final LongSupplier nanos;
+  private final ReentrantLock lock = new ReentrantLock();
+
+  // Guarded by the lock.
+  private final DiskCounter counter;
+  private long raisedNanos;
+  private boolean closed;
+
+  /// Closes the store and the counter when it is closed.
+  CountedStore(ExtentStore store, DiskCounter counter, LongSupplier nanos) {
+    this.store = store;
+    this.counter = counter;
+    this.nanos = nanos;
+    raisedNanos = nanos.getAsLong();
+    counter.raise();
+  }
+
+  /// Only one of those who flush waits for the counter.
+  @Override
+  public void flush() throws IOException {
+    store.flush();
+    if (lock.tryLock()) {
+      try {
+        long now = nanos.getAsLong();
+        if (!closed && now - raisedNanos >= INTERVAL.toNanos()) {
+          raisedNanos = now;
+          counter.raise();
+        }
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    lock.lock();
+    try (counter;
+        store) {
+      if (!closed) {
+        closed = true;
+        counter.raise();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Override
+  public Map<Long, byte[]> headers() throws IOException {
+    return store.headers();
+  }
+
+  @Override
+  public void create(long pid, long parent, byte[] header) throws IOException {
+    store.create(pid, parent, header);
+  }
+
+  @Override
+  public void setHeader(long pid, byte[] header) throws IOException {
+    store.setHeader(pid, header);
+  }
+
+  @Override
+  public void delete(long pid) throws IOException {
+    store.delete(pid);
+  }
+
+  @Override
+  public void read(long pid, long offset, MemorySegment target) throws IOException {
+    store.read(pid, offset, target);
+  }
+
+  @Override
+  public void write(long pid, long offset, MemorySegment source) throws IOException {
+    store.write(pid, offset, source);
+  }
+
+  @Override
+  public void zero(long pid, long offset, long lengthBytes, boolean punch) throws IOException {
+    store.zero(pid, offset, lengthBytes, punch);
+  }
+
+  @Override
+  public long blocksNeeded(long pid, long offset, long lengthBytes, boolean punch) throws IOException {
+    return store.blocksNeeded(pid, offset, lengthBytes, punch);
+  }
+
+  @Override
+  public void checkpoint() throws IOException {
+    store.checkpoint();
+  }
+
+  @Override
+  public BitSet mappedBlocks(long pid) throws IOException {
+    return store.mappedBlocks(pid);
+  }
+
+  @Override
+  public BitSet unsharedBlocks(long pid, long other) throws IOException {
+    return store.unsharedBlocks(pid, other);
+  }
+
+  @Override
+  public long capacityBytes() {
+    return store.capacityBytes();
+  }
+
+  @Override
+  public long usedBytes() {
+    return store.usedBytes();
+  }
+
+  @Override
+  public long snapshotTicksLeft() {
+    return store.snapshotTicksLeft();
+  }
+}

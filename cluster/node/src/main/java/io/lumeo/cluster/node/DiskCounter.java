@@ -1,0 +1,127 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.cluster.store.LoggedStore;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.lang.System.Logger.Level;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/// Tells a disk that was put back from a copy, by a number that it and the data folder both keep.
+///
+/// The disk's is durable before the data folder's is written, so no crash and no full disk leaves
+/// it behind. A file that is missing or fails its checksum proves nothing. For one thread at a time.
+final class DiskCounter implements Closeable {
+  private static final System.Logger LOG = System.getLogger(DiskCounter.class.getName());
+
+  private static final String ON_DISK = "store.counter";
+
+  /// Goes on with the disk's id, for names and folders may be swapped in the configuration.
+  private static final String IN_DATA_FOLDER = "disk-counter.";
+
+  private record Count(long id, long value) {
+    private static final int CHECKED_BYTES = 2 * Long.BYTES;
+    private static final int BYTES = CHECKED_BYTES + Integer.BYTES;
+
+    static Optional<Count> read(Path file) throws IOException {
+      if (!Files.isRegularFile(file) || Files.size(file) < BYTES) {
+        return Optional.empty();
+      }
+      try (var in = Files.newInputStream(file)) {
+        var bytes = ByteBuffer.wrap(in.readNBytes(BYTES));
+        var count = new Count(bytes.getLong(), bytes.getLong());
+        return bytes.getInt() == checksum(bytes) ? Optional.of(count) : Optional.empty();
+      }
+    }
+
+    /// In place, which needs no new room.
+    void write(RandomAccessFile file) throws IOException {
+      var bytes = ByteBuffer.allocate(BYTES).putLong(id).putLong(value);
+      file.seek(0);
+      file.write(bytes.putInt(checksum(bytes)).array());
+      file.getFD().sync();
+    }
+
+    private static int checksum(ByteBuffer bytes) {
+      var crc = new CRC32C();
+      crc.update(bytes.array(), 0, CHECKED_BYTES);
+      return (int) crc.getValue();
+    }
+  }
+
+  private final Path folder;
+  private final Path witness;
+  private Count count;
+  private boolean failing;
+
+  /// Stays open: if the disk is unmounted, its mount point must not be counted on in its place.
+  private @Nullable RandomAccessFile onDisk;
+
+  private DiskCounter(Path folder, Path witness, Count count) {
+    this.folder = folder;
+    this.witness = witness;
+    this.count = count;
+  }
+
+  /// Reads the counter of a disk whose store is not open, and sets that aside if it is behind.
+  static DiskCounter check(Path dataFolder, Path folder) throws IOException {
+    var own =
+        Count.read(folder.resolve(ON_DISK))
+            .orElseGet(() -> new Count(new SecureRandom().nextLong(Long.MAX_VALUE), 0));
+    var witness = dataFolder.resolve(IN_DATA_FOLDER + own.id());
+    var known = Count.read(witness).orElse(own);
+    if (known.value() <= own.value()) {
+      return new DiskCounter(folder, witness, own);
+    }
+    if (LoggedStore.exists(folder)) {
+      LOG.log(
+          Level.ERROR,
+          "{0} was put back from a copy, and may have old bytes. It starts empty, and repair fills it; its files are kept in {1}. Delete them when the cluster is whole",
+          folder,
+          LoggedStore.setAside(folder));
+    }
+    // This must not fail quietly: the new store would be taken for a copy too.
+    try (var file = open(folder.resolve(ON_DISK))) {
+      known.write(file);
+    }
+    return new DiskCounter(folder, witness, known);
+  }
+
+  /// Makes every copy that was taken until now an old one. A failure is only logged, for a file
+  /// system that is full must still give its replicas.
+  void raise() {
+    count = new Count(count.id(), count.value() + 1);
+    try {
+      if (onDisk == null) {
+        onDisk = open(folder.resolve(ON_DISK));
+      }
+      count.write(onDisk);
+      try (var file = open(witness)) {
+        count.write(file);
+      }
+      failing = false;
+    } catch (IOException e) {
+      if (!failing) {
+        LOG.log(Level.WARNING, "a copy of {0} that is put back may go unnoticed: {1}", folder, e);
+      }
+      failing = true;
+    }
+  }
+
+  private static RandomAccessFile open(Path file) throws IOException {
+    return new RandomAccessFile(file.toFile(), "rw");
+  }
+
+  @Override
+  public void close() throws IOException {
+    if (onDisk != null) {
+      onDisk.close();
+    }
+  }
+}

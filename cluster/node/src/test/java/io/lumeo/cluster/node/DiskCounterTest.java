@@ -1,0 +1,125 @@
+package io.lumeo.cluster.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.store.ExtentStore;
+import io.lumeo.cluster.store.LoggedStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A disk that is put back is set aside, and no other is.
+class DiskCounterTest {
+  @TempDir Path data;
+  @TempDir Path disk;
+  @TempDir Path copy;
+  private long nanos;
+
+  @BeforeEach
+  void fill() throws IOException {
+    try (var store = open()) {
+      store.create(1, 0, new byte[1]);
+      store.flush();
+    }
+  }
+
+  @Test
+  void aCopyIsSetAsideWholeEachTimeItIsPutBack() throws IOException {
+    var running = open();
+    carry(disk, copy, "store.counter");
+    running.close();
+    carry(copy, disk, "store.counter");
+
+    try (var store = open()) {
+      assertThat(store.headers()).isEmpty();
+      store.create(2, 0, new byte[1]);
+      store.flush();
+    }
+    assertThat(replicas()).containsExactly(2L);
+    carry(copy, disk, "store.counter");
+    assertThat(replicas()).isEmpty();
+
+    for (var file : files(disk.resolve("damaged-1"), "store.")) {
+      Files.move(file, disk.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
+    }
+    assertThat(replicas()).containsExactly(1L);
+  }
+
+  @Test
+  void flushesRaiseItSoThatNoStopIsNeeded() throws IOException {
+    try (var store = open()) {
+      carry(disk, copy, "store.counter");
+      nanos += CountedStore.INTERVAL.toNanos();
+      store.flush();
+      carry(data, copy, "disk-counter.");
+    }
+    carry(copy, disk, "store.counter");
+    carry(copy, data, "disk-counter.");
+    assertThat(replicas()).isEmpty();
+  }
+
+  @Test
+  void aCrashBetweenTheTwoWritesIsNoCopy() throws IOException {
+    carry(data, copy, "disk-counter.");
+    open().close();
+    carry(copy, data, "disk-counter.");
+    assertThat(replicas()).containsExactly(1L);
+  }
+
+  @Test
+  void aDiskThatTakesNoCounterIsNotLeftBehind() throws IOException {
+    var file = disk.resolve("store.counter");
+    var counter = DiskCounter.check(data, disk);
+    carry(disk, copy, "store.counter");
+    Files.delete(file);
+    Files.createDirectory(file);
+    counter.raise();
+    counter.close();
+    Files.delete(file);
+    carry(copy, disk, "store.counter");
+    assertThat(replicas()).containsExactly(1L);
+  }
+
+  @Test
+  void aDamagedOrMissingCounterProvesNothing() throws IOException {
+    for (var file : List.of(files(data, "disk-").getFirst(), disk.resolve("store.counter"))) {
+      var bytes = Files.readAllBytes(file);
+      bytes[Long.BYTES] ^= (byte) (file.startsWith(data) ? 0x40 : 0x80); // ahead, and behind
+      Files.write(file, bytes);
+      assertThat(replicas()).containsExactly(1L);
+      Files.delete(file);
+      assertThat(replicas()).containsExactly(1L);
+    }
+  }
+
+  private ExtentStore open() throws IOException {
+    var counter = DiskCounter.check(data, disk);
+    var store = LoggedStore.openOrSetAside(disk, 64 << 20, Geometry.STANDARD);
+    return new CountedStore(store, counter, () -> nanos);
+  }
+
+  private Set<Long> replicas() throws IOException {
+    try (var store = open()) {
+      return store.headers().keySet();
+    }
+  }
+
+  private static void carry(Path from, Path to, String prefix) throws IOException {
+    for (var file : files(from, prefix)) {
+      Files.copy(file, to.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
+    }
+  }
+
+  private static List<Path> files(Path folder, String prefix) throws IOException {
+    try (var all = Files.list(folder)) {
+      return all.filter(file -> String.valueOf(file.getFileName()).startsWith(prefix)).toList();
+    }
+  }
+}
