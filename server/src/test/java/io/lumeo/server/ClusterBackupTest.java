@@ -251,6 +251,33 @@ class ClusterBackupTest {
     return cluster.nodes().layout().node(node).certificates().resolve("revoked");
   }
 
+  @Test
+  void aDiskPutBackFromTheMiddleOfAGenerationIsFilledAgainAndNotServed() throws Exception {
+    try (var cluster = ClusterFixture.start(folder, 1, 2)) {
+      cluster.lumeo("volume create db 1M -O replicas=2");
+      var disk = cluster.nodes().layout().node("datanode-1").dataFolder().resolve("disk-1");
+      var copy = folder.resolve("copy");
+      try (var device = cluster.connect("db")) {
+        device.writeThrough(0, MemorySegment.ofArray(new byte[] {1}));
+        run(folder, "cp", "-a", disk.toString(), copy.toString());
+        device.writeThrough(0, MemorySegment.ofArray(new byte[] {2}));
+      }
+      cluster.awaitUnused("db");
+      long pid = cluster.administration().extents(cluster.volume("db").uuid()).getFirst().pid();
+
+      cluster.nodes().stop("datanode-1");
+      Folders.delete(disk);
+      Files.move(copy, disk);
+      cluster.nodes().start("datanode-1");
+
+      assertThat(disk.resolve("damaged-1/store.data")).exists();
+      await().until(() -> holds(cluster, "datanode-1", pid));
+      cluster.awaitHealthy();
+      cluster.nodes().stop("datanode-2");
+      assertThat(cluster.read("db", 0)).isEqualTo(2);
+    }
+  }
+
   private static boolean holds(ClusterFixture cluster, String node, long pid) throws IOException {
     try (var admin = AdminClient.open(cluster.nodes().credentials())) {
       var address = cluster.nodes().layout().node(node).endpoint();
