@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
-/// A store that raises its [DiskCounter] when it is opened, when it is closed, and every few seconds
-/// while it is flushed. Thread-safe.
+/// A store that raises its [DiskCounter] when it is opened, when it is closed, and every few
+/// seconds while it is flushed. Thread-safe.
 final class CountedStore implements ExtentStore {
   static final Duration INTERVAL = Duration.ofSeconds(5);
 
@@ -99,7 +99,8 @@ final class CountedStore implements ExtentStore {
   }
 
   @Override
-  public long blocksNeeded(long pid, long offset, long lengthBytes, boolean punch) throws IOException {
+  public long blocksNeeded(long pid, long offset, long lengthBytes, boolean punch)
+      throws IOException {
     return store.blocksNeeded(pid, offset, lengthBytes, punch);
   }
 

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// Tells a disk that was put back from a copy, by a number that it and the data folder both keep.
 ///
 /// The disk's is durable before the data folder's is written, so no crash and no full disk leaves
-/// it behind. A file that is missing or fails its checksum proves nothing. For one thread at a time.
+/// it behind. A file that is missing or fails its checksum proves nothing. For one thread at a
+/// time.
 final class DiskCounter implements Closeable {
   private static final System.Logger LOG = System.getLogger(DiskCounter.class.getName());
 
@@ -42,15 +43,17 @@ final class DiskCounter implements Closeable {
 
     /// In place, which needs no new room.
     void write(RandomAccessFile file) throws IOException {
-      var bytes = ByteBuffer.allocate(BYTES).putLong(id).putLong(value);
+      var bytes = ByteBuffer.allocate(BYTES);
+      bytes.putLong(id).putLong(value);
       file.seek(0);
-      file.write(bytes.putInt(checksum(bytes)).array());
+      bytes.putInt(checksum(bytes));
+      file.write(bytes.array());
       file.getFD().sync();
     }
 
     private static int checksum(ByteBuffer bytes) {
       var crc = new CRC32C();
-      crc.update(bytes.array(), 0, CHECKED_BYTES);
+      crc.update(bytes.slice(0, CHECKED_BYTES));
       return (int) crc.getValue();
     }
   }
