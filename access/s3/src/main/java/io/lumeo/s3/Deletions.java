@@ -130,13 +130,15 @@ final class Deletions {
       throw Code.INVALID_ARGUMENT.because("the bucket is not versioned");
     }
     var precondition = Precondition.NONE;
-    if (target.hasConditions()) {
+    if (target.etag() != null || target.hasConditions()) {
       var found = files.head(path).filter(file -> !(file.deleteMarker() && versioning.isOff()));
       if (found.isEmpty()) {
         return Optional.empty();
       }
       target.requireMatch(found.get());
-      precondition = new Precondition.HasEtag(found.get().etag());
+      if (target.hasConditions()) {
+        precondition = new Precondition.HasEtag(found.get().etag());
+      }
     }
     try {
       var marker = files.delete(path, precondition).filter(_ -> !versioning.isOff());

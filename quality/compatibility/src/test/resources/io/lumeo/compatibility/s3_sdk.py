@@ -191,6 +191,7 @@ class S3(unittest.TestCase):
         s3.put_object(**at, Body=b"before")
         s3.put_object(Bucket="nulls", Key="k2")
         versioning("Enabled")
+        send("DELETE", "/nulls/none", b"", signed("/nulls/none", b"", "DELETE", {"If-Match": "*"}))
         kept = s3.put_object(**at, Body=b"kept")["VersionId"]
         self.assertEqual(b"before", read("nulls", "k", VersionId="null"))
         versioning("Suspended")
