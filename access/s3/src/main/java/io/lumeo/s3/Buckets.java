@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// The buckets of a cluster: its top folders, if their names are fit. A bucket exists while it has
 /// files, or a property that keeps it when it is empty. It is versioned if its folder's rule keeps
@@ -110,9 +111,12 @@ final class Buckets {
   }
 
   Versioning versioning(String bucket) throws IOException {
-    return keepsVersions(bucket)
-        ? versioning(files.property(S3Properties.VERSIONING + bucket))
-        : Versioning.OFF;
+    return keepsVersions(bucket) ? switches(bucket) : Versioning.OFF;
+  }
+
+  /// What the versioning is if the folder's rule keeps versions.
+  Versioning switches(String bucket) throws IOException {
+    return versioning(files.property(S3Properties.VERSIONING + bucket));
   }
 
   /// Either way the rule keeps versions from now on; one that does so for a limited time stays as
@@ -123,14 +127,36 @@ final class Buckets {
     if (enabled ? old.isEnabled() : old.isSuspended()) {
       return;
     }
+    // The rule cannot be taken back, so first a change of nothing shows that the rest can follow.
+    boolean ruleIsEnough = enabled && stored.isEmpty();
+    if (!ruleIsEnough && !setSwitches(bucket, stored, stored.orElse(null))) {
+      throw mastersAreOlder();
+    }
     var changed = old.switchedAfter(files.enableVersioning(bucket), enabled);
+    if (!setSwitches(bucket, stored, changed.text()) && !ruleIsEnough) {
+      throw mastersAreOlder();
+    }
+  }
+
+  /// False if the leader is of an earlier build, which lets no gateway set them.
+  private boolean setSwitches(String bucket, Optional<String> expected, @Nullable String value)
+      throws IOException {
     try {
-      files.setProperty(S3Properties.VERSIONING + bucket, stored.orElse(null), changed.text());
+      files.setProperty(S3Properties.VERSIONING + bucket, expected.orElse(null), value);
+      return true;
     } catch (ClusterException e) {
+      if (e.code() == ClusterException.Code.DENIED) {
+        return false;
+      }
       throw e.code() == ClusterException.Code.STALE
           ? Code.OPERATION_ABORTED.because("another request has set the versioning; try again")
           : e;
     }
+  }
+
+  private static S3Exception mastersAreOlder() {
+    return Code.NOT_IMPLEMENTED.because(
+        "the masters are too old to suspend or resume versioning; upgrade them first");
   }
 
   private static Versioning versioning(Optional<String> stored) {

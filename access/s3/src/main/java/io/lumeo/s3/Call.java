@@ -11,7 +11,13 @@ import io.lumeo.storage.Records;
 ///
 /// @param bucket empty if it is about all buckets
 /// @param key of the object; empty if it is about the bucket
-record Call(Request request, AccessKey caller, String bucket, String key, Payload payload) {
+record Call(
+    Request request,
+    AccessKey caller,
+    String bucket,
+    String key,
+    Payload payload,
+    LoggedRequest logged) {
   /// The path of the object's file, if the caller may do with it what needs `role`.
   String path(Role role) throws S3Exception {
     return path(role, bucket, key);

@@ -93,7 +93,7 @@ final class Deletions {
               object.text("Size").orElse(null),
               object.text("LastModifiedTime").orElse(null));
       try {
-        var marker = delete(call, target, versioning).filter(FileVersion::deleteMarker);
+        var marker = deleteAndLog(call, target, versioning).filter(FileVersion::deleteMarker);
         var deleted = entry("Deleted", target);
         marker.ifPresent(it ->
             deleted.add("DeleteMarker", true).add("DeleteMarkerVersionId", versioning.idOf(it)));
@@ -112,6 +112,19 @@ final class Deletions {
     call.requireTouches(Role.OPERATOR);
     buckets.requireAndKeep(call.bucket());
     return buckets.versioning(call.bucket());
+  }
+
+  private Optional<FileVersion> deleteAndLog(Call call, Target target, Versioning versioning)
+      throws IOException {
+    var path = call.bucket() + "/" + target.key();
+    try {
+      var deleted = delete(call, target, versioning);
+      call.logged().deletion(path, target.version(), null);
+      return deleted;
+    } catch (IOException e) {
+      call.logged().deletion(path, target.version(), S3Exception.of(e));
+      throw e;
+    }
   }
 
   /// Gives the version that was removed, or the delete marker that was made.

@@ -63,12 +63,13 @@ final class HttpAdapter implements Http1ConnectionListener {
       var prologue = received.prologue();
       var logged =
           new LoggedRequest(
+              log,
               id,
               received.remotePeer().host(),
               prologue.method().text(),
               prologue.uriPath().rawPath());
       var answer = answerOrRefusal(id, received, body, exchange, logged);
-      log.add(logged.answered(answer));
+      logged.answered(answer);
       boolean goesOn =
           Request.hasOneEnd(headersOf(received))
               && body.finish()
@@ -133,7 +134,7 @@ final class HttpAdapter implements Http1ConnectionListener {
     var names = request.path().substring(1).split("/", 2);
     var key = names.length == 2 ? names[1] : "";
     return router.answer(
-        new Call(request, issued.key(), names[0], key, new Payload(request, chain)));
+        new Call(request, issued.key(), names[0], key, new Payload(request, chain), logged));
   }
 
   private static Map<String, String> headersOf(ServerRequest received) {

@@ -10,11 +10,12 @@ import org.jspecify.annotations.Nullable;
 /// Gathers what the log says of a request, as far as it gets. Of its query that is only the
 /// operation and the version: a presigned URL in a log would be a key.
 final class LoggedRequest {
-  /// Bounds what a stranger can have written.
+  /// More than any path has.
   private static final int MAX_CHARACTERS = 1100;
 
   private static final Set<String> CHANGES_OF_BUCKETS = Set.of("PUT", "DELETE");
 
+  private final RequestLog log;
   private final long beganNanos = System.nanoTime();
   private final Map<String, Object> details = new LinkedHashMap<>();
   private Kind kind = Kind.ACCESS;
@@ -22,7 +23,8 @@ final class LoggedRequest {
   private String action;
   private String target;
 
-  LoggedRequest(String id, String address, String method, String rawPath) {
+  LoggedRequest(RequestLog log, String id, String address, String method, String rawPath) {
+    this.log = log;
     details.put("id", id);
     details.put("address", address);
     action = method;
@@ -48,12 +50,27 @@ final class LoggedRequest {
     details.put("error", refusal.code().text);
   }
 
-  /// Before the answer is sent, so that a client has seen nothing that is not logged.
-  RequestLog.Entry answered(Response answer) {
+  /// Logs one of the objects that a request deletes, as if it had been asked for alone.
+  ///
+  /// @param refusal null if it is deleted
+  void deletion(String path, @Nullable String version, @Nullable S3Exception refusal) {
+    var own = new LinkedHashMap<>(details);
+    if (version != null) {
+      own.put("version", cut(version));
+    }
+    if (refusal != null) {
+      own.put("error", refusal.code().text);
+    }
+    var status = Integer.toString(refusal == null ? 204 : refusal.code().status);
+    log.add(new RequestLog.Entry(Kind.ACCESS, who, "s3", "DELETE", cut(path), status, own));
+  }
+
+  /// Logs the request. To be called before the answer is sent, which may fail.
+  void answered(Response answer) {
     details.put("answerBytes", answer.lengthBytes());
     details.put("ms", (System.nanoTime() - beganNanos) / 1_000_000);
     var status = Integer.toString(answer.status());
-    return new RequestLog.Entry(kind, who, "s3", cut(action), cut(target), status, details);
+    log.add(new RequestLog.Entry(kind, who, "s3", cut(action), cut(target), status, details));
   }
 
   private static String cut(String text) {

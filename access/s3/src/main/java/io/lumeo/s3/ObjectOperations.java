@@ -32,6 +32,7 @@ final class ObjectOperations {
         call.payload().checksummed(null, sum -> metadata.put(sum.algorithm().header(), sum.text()));
     body.requireFramed();
     buckets.requireAndKeep(call.bucket());
+    metadata.putAll(versions.mark(call.bucket(), path));
     var file = files.put(path, body, body.expectedBytes(), metadata, precondition);
     return Response.empty(200)
         .with("etag", Conditions.quoted(file.etag()))
@@ -125,7 +126,9 @@ final class ObjectOperations {
       throw Code.INVALID_REQUEST.because("a copy of an object to itself must replace its metadata");
     }
     buckets.requireAndKeep(call.bucket());
-    var file = files.copy(source.id(), path, metadata, Conditions.ofWrite(request, files, path));
+    var stored = new HashMap<>(metadata == null ? source.metadata() : metadata);
+    stored.putAll(versions.mark(call.bucket(), path));
+    var file = files.copy(source.id(), path, stored, Conditions.ofWrite(request, files, path));
     var result =
         Xml.result("CopyObjectResult")
             .add("LastModified", file.modifiedAt())

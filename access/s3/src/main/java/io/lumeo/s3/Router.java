@@ -23,8 +23,12 @@ final class Router {
   private static final Pattern UNSUPPORTED_HEADER =
       Pattern.compile(
           "x-amz-((copy-source-)?server-side-encryption.*|object-lock-.*|grant-.*|tagging"
-              + "|website-redirect-location|write-offset-bytes|rename-source"
+              + "|website-redirect-location|write-offset-bytes|rename-source|if-match-.*"
               + "|checksum-xxhash.*|(source-)?expected-bucket-owner)");
+
+  /// The exceptions to those, when an object is deleted.
+  private static final Set<String> CONDITIONS_OF_DELETING =
+      Set.of("x-amz-if-match-size", "x-amz-if-match-last-modified-time");
 
   /// Headers that are accepted with the values that ask for what is so anyway.
   private static final Map<String, Set<String>> ONLY =
@@ -50,8 +54,9 @@ final class Router {
   }
 
   Response answer(Call call) throws IOException {
-    requireSupported(call.request());
     var operation = operation(call.request());
+    boolean deletesObject = operation.equals("DELETE") && !call.key().isEmpty();
+    requireSupported(call.request(), deletesObject ? CONDITIONS_OF_DELETING : Set.of());
     if (call.request().path().equals("/")) {
       if (!operation.equals("GET")) {
         throw unsupported(operation);
@@ -109,10 +114,11 @@ final class Router {
         .collect(Collectors.joining("", request.method(), ""));
   }
 
-  private static void requireSupported(Request request) throws S3Exception {
+  private static void requireSupported(Request request, Set<String> understood) throws S3Exception {
     for (var header : request.headers().entrySet()) {
       var values = ONLY.get(header.getKey());
       if (!header.getValue().isEmpty()
+          && !understood.contains(header.getKey())
           && (values == null
               ? UNSUPPORTED_HEADER.matcher(header.getKey()).matches()
               : !values.contains(header.getValue()))) {

@@ -185,6 +185,7 @@ final class Uploads {
     var more =
         new HashMap<>(new PartSizes(parts.stream().map(Upload.Part::sizeBytes).toList()).fields());
     sum.ifPresent(it -> more.put(it.algorithm().header(), it.text()));
+    more.putAll(versions.mark(call.bucket(), upload.path()));
     var precondition = Conditions.ofWrite(call.request(), files, upload.path());
     return files.completeUpload(upload.id(), parts, more, precondition);
   }

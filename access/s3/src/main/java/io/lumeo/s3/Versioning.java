@@ -3,11 +3,15 @@ package io.lumeo.s3;
 import io.lumeo.cluster.protocol.FileVersion;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// When versioning was enabled and suspended in a bucket. S3 calls a version `null` that was made
-/// while it was not enabled. Ids only rise, so the id of a version tells whether it is one.
+/// while it was not enabled. Ids only rise, so the id of a version tells when it was made.
+///
+/// Not every writer knows of a suspension: the gateway of an earlier build promises a number for
+/// each version. So one that is made meanwhile is `null` only if its writer has marked it.
 ///
 /// @param switches the ids after which it was enabled, suspended, enabled and so on; none while the
 ///   folder's rule keeps no versions
@@ -16,6 +20,8 @@ record Versioning(List<Long> switches) {
 
   /// Of a folder whose rule was not set through S3.
   static final Versioning ALWAYS = new Versioning(List.of(0L));
+
+  private static final String MARK = "x-amz-null";
 
   static Versioning parse(String text) {
     return new Versioning(Arrays.stream(text.split(",")).map(Long::valueOf).toList());
@@ -43,8 +49,20 @@ record Versioning(List<Long> switches) {
     return new Versioning(Stream.concat(switches.stream(), more).toList());
   }
 
+  /// What a version that is written now needs in its metadata. A copy takes that along, so it holds
+  /// only for this path and this suspension.
+  Map<String, String> mark(String path) {
+    return isSuspended()
+        ? Map.of(MARK, Integer.toHexString((switches.getLast() + " " + path).hashCode()))
+        : Map.of();
+  }
+
+  /// A delete marker has no metadata, and no bytes to lose.
   boolean isNull(FileVersion file) {
-    return switches.stream().filter(id -> id < file.id()).count() % 2 == 0;
+    var then = new Versioning(switches.stream().filter(id -> id < file.id()).toList());
+    return !then.isEnabled()
+        && (file.deleteMarker()
+            || file.metadata().entrySet().containsAll(then.mark(file.path()).entrySet()));
   }
 
   /// As clients know it.

@@ -81,7 +81,7 @@ final class Versions {
 
   /// The versions and delete markers that have this id, the newest first. Numbers count through the
   /// whole cluster, so one of another path must not be found. Several are `null` if the trash had
-  /// some, or others than S3 wrote while versioning was suspended.
+  /// some, or a write ended before it had removed the last.
   List<FileVersion> named(Versioning versioning, String path, String version) throws IOException {
     if (!version.equals(NULL)) {
       return files.version(id(version)).filter(it -> it.path().equals(path)).stream().toList();
@@ -96,6 +96,11 @@ final class Versions {
       query = next != null && next.after().equals(path) ? next : null;
     }
     return found;
+  }
+
+  /// Begins a write, and gives what the new version needs in its metadata.
+  Map<String, String> mark(String bucket, String path) throws IOException {
+    return buckets.switches(bucket).mark(path);
   }
 
   /// Ends a write, and gives the header that names the new version.

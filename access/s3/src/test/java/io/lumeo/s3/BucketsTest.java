@@ -1,5 +1,6 @@
 package io.lumeo.s3;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,13 +11,19 @@ import io.lumeo.cluster.protocol.FilePage;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.testing.RecordSamples;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class BucketsTest {
+  private int changesOfRules;
+
   /// Or nothing could be deleted there, just when that is what helps.
   @Test
   void aFolderCanBeChangedThoughTheMastersHaveNoMemoryToKeepItsBucket() {
@@ -26,8 +33,37 @@ class BucketsTest {
         .hasMessage("refused");
   }
 
+  @Test
+  void underAnEarlierLeaderVersioningIsEnabledWholeAndSuspendedNotAtAll() throws IOException {
+    var buckets = refusing(Code.DENIED);
+    assertThatThrownBy(() -> buckets.setVersioning("folder", false))
+        .hasMessageContaining("upgrade");
+    assertThat(changesOfRules).isZero();
+
+    buckets.setVersioning("folder", true);
+    assertThat(changesOfRules).isOne();
+  }
+
+  @Test
+  void whatAnEarlierGatewayWritesDuringASuspensionKeepsItsNumber() {
+    var suspended = Versioning.ALWAYS.switchedAfter(10, false);
+    var mark = suspended.mark("b/k");
+    assertThat(suspended.idOf(version(11, "b/k", mark))).isEqualTo("null");
+    assertThat(suspended.idOf(version(12, "b/k", Map.of()))).isEqualTo("12");
+    assertThat(suspended.idOf(version(13, "b/copy", mark))).isEqualTo("13");
+
+    var again = suspended.switchedAfter(20, true).switchedAfter(30, false);
+    assertThat(again.idOf(version(11, "b/k", mark))).isEqualTo("null");
+    assertThat(again.idOf(version(21, "b/k", mark))).isEqualTo("21");
+    assertThat(again.idOf(version(31, "b/k", mark))).isEqualTo("31");
+  }
+
+  private static FileVersion version(long id, String path, Map<String, String> metadata) {
+    return new FileVersion(id, path, 0, Instant.EPOCH, "", new TreeMap<>(metadata), false, true);
+  }
+
   /// Of a cluster whose folder has files and no property, and that sets none.
-  private static Buckets refusing(Code code) {
+  private Buckets refusing(Code code) {
     var files =
         Proxy.newProxyInstance(
             FileStore.class.getClassLoader(),
@@ -36,6 +72,7 @@ class BucketsTest {
                 switch (method.getName()) {
                   case "property" -> Optional.empty();
                   case "rules" -> List.of(FolderRule.DEFAULT);
+                  case "enableVersioning" -> (long) ++changesOfRules;
                   case "list" ->
                       new FilePage(RecordSamples.of(FileVersion.class), List.of(), null, false);
                   default -> throw new ClusterException(code, "refused");

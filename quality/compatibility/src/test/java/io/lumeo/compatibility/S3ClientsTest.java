@@ -2,6 +2,7 @@ package io.lumeo.compatibility;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.AdminClient;
@@ -10,10 +11,12 @@ import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.S3Properties;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -88,7 +91,10 @@ class S3ClientsTest {
           .contains("host1")
           .doesNotContain(administrator.secret());
     }
-    requireLogged(administrator);
+    await()
+        .atMost(Timeouts.HANG)
+        .ignoreExceptionsInstanceOf(NoSuchFileException.class)
+        .untilAsserted(() -> requireLogged(administrator));
   }
 
   private void requireLogged(S3Cluster.Key administrator) throws IOException {
@@ -97,7 +103,11 @@ class S3ClientsTest {
             "gateway-1.audit",
             List.of("key all,s3,DELETE,names,204", "key host1,s3,PUT ?versioning,own,403"),
             "gateway-1.access",
-            List.of("key reader,s3,GET,shared/host2/k,200", "null,s3,PUT,proved/k,403"),
+            List.of(
+                "key reader,s3,GET,shared/host2/k,200",
+                "null,s3,PUT,proved/k,403",
+                "key all,s3,DELETE,nulls/k,204",
+                "key host1,s3,DELETE,own/batch,403"),
             "master-1.audit",
             List.of(
                 "admin admin,rpc,set-property,s3/key/%s,done".formatted(administrator.id()),

@@ -142,6 +142,8 @@ class S3(unittest.TestCase):
         self.assertEqual(["source"], keys("parts"))
         self.assertEqual("k", s3.list_multipart_uploads(Bucket="parts")["Uploads"][0]["Key"])
         self.refused("NoSuchUpload", operator.abort_multipart_upload, **at | {"Bucket": "own"})
+        abort, begun = "/parts/k?uploadId=" + at["UploadId"], {"x-amz-if-match-initiated-time": "0"}
+        self.assertEqual(501, send("DELETE", abort, b"", signed(abort, b"", "DELETE", begun))[0])
         parts = [{name: part[name] for name in ("PartNumber", "ETag", "ChecksumSHA1")}
                  for part in s3.list_parts(**at)["Parts"]]
         sums = hashlib.sha1(first).digest() + hashlib.sha1(b"234").digest()
@@ -165,6 +167,7 @@ class S3(unittest.TestCase):
         for method, header, value, status in (
                 ("PUT", "If-Match", "*", 404), ("PUT", "If-None-Match", "other", 200),
                 ("PUT", "If-None-Match", hashlib.md5().hexdigest(), 412),
+                ("PUT", "x-amz-if-match-size", "1", 501),
                 ("PUT", "If-Match", "*", 200), ("DELETE", "x-amz-if-match-size", "1", 412),
                 ("DELETE", "x-amz-if-match-last-modified-time", "Thu, 01 Jan 2015 00:00:00 GMT", 412),
                 ("DELETE", "x-amz-if-match-size", "0", 204), ("DELETE", "If-Match", "other", 204)):
@@ -196,12 +199,18 @@ class S3(unittest.TestCase):
         self.assertEqual(b"before", read("nulls", "k", VersionId="null"))
         versioning("Suspended")
         self.assertEqual("null", s3.delete_object(**at)["VersionId"])
+        self.assertNotIn("VersionId", s3.copy_object(**at, CopySource="nulls/k2"))
+        upload = at | {"UploadId": s3.create_multipart_upload(**at)["UploadId"]}
+        part = {"PartNumber": 1, "ETag": s3.upload_part(**upload, PartNumber=1, Body=b"p")["ETag"]}
+        done = s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": [part]})
+        self.assertNotIn("VersionId", done)
         self.assertNotIn("VersionId", tls.put_object(**at, Body=b"meanwhile"))
         self.assertEqual(["null", kept, "null"], listed())
         versioning("Enabled")
         later = s3.put_object(**at, Body=b"later")["VersionId"]
         self.assertEqual(b"meanwhile", read("nulls", "k", VersionId="null"))
-        s3.delete_object(**at, VersionId="null")
+        null = {"Objects": [{"Key": "k", "VersionId": "null"}]}
+        s3.delete_objects(Bucket="nulls", Delete=null)
         self.assertEqual([later, kept, "null"], listed())
 
     def test_an_operator_cannot_destroy_versions(self):
@@ -211,6 +220,7 @@ class S3(unittest.TestCase):
         s3.put_bucket_versioning(**enabled)
         at = {"Bucket": "own", "Key": "k"}
         old, new = (operator.put_object(**at, Body=body)["VersionId"] for body in (b"1", b"2"))
+        operator.delete_objects(Bucket="own", Delete={"Objects": [{"Key": "batch", "VersionId": old}]})
         marker = operator.delete_object(**at)["VersionId"]
         self.refused("NoSuchKey", s3.get_object, **at)
         self.refused("AccessDenied", operator.delete_object, **at, VersionId=old)

@@ -26,6 +26,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -50,9 +53,33 @@ public final class Node implements Closeable {
     this.interceptor = interceptor;
     this.configuration = configuration;
     this.onFatal = onFatal;
-    this.requests =
-        new RequestFiles(configuration.logFolder(), configuration.id(), InstantSource.system());
     parts = new Parts(configuration.id());
+    requests =
+        new RequestFiles(
+            configuration.logFolder(),
+            configuration.id(),
+            InstantSource.system(),
+            logWriter(parts));
+  }
+
+  /// The first part, and so the last to stop. It then writes what waits.
+  private static Executor logWriter(Parts parts) {
+    var writer =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().name("request-log").daemon().factory(),
+            new ThreadPoolExecutor.DiscardPolicy());
+    parts.<AutoCloseable>own(() -> {
+      writer.shutdown();
+      if (!writer.awaitTermination(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+        throw new IOException("the last requests are not logged; look at the disk of 'log_dir'");
+      }
+    });
+    return writer;
   }
 
   /// Starts a node. One that has no certificate yet first joins with its token.

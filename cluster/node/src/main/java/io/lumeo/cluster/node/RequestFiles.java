@@ -12,17 +12,29 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
-import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// A node's audit log and access log, as lines of JSON. A file is opened for each line, so it can
-/// be rotated without a signal. What is audited goes to the node's ordinary log too.
+/// be rotated without a signal. What is audited goes to the node's ordinary log too. No caller
+/// waits for the disk: what the writer cannot keep up with is only counted.
 final class RequestFiles implements RequestLog {
   /// Whoever reaches a port could otherwise fill the disk.
   static final int STRANGERS_A_MINUTE = 100;
+
+  /// Entries of one kind that wait for the writer.
+  static final int MAX_WAITING = 4096;
+
+  private static final int STRANGERS_CHARACTERS = 80;
+
+  /// In JSON.
+  private static final Pattern NOT_ONE_BYTE = Pattern.compile("[^ -~]|[\"\\\\]");
 
   private static final System.Logger LOG = System.getLogger(RequestFiles.class.getName());
 
@@ -32,22 +44,36 @@ final class RequestFiles implements RequestLog {
   private final @Nullable Path folder;
   private final String node;
   private final InstantSource clock;
+  private final Executor writer;
+  private final Map<Kind, Backlog> backlogs =
+      Map.of(Kind.AUDIT, new Backlog(), Kind.ACCESS, new Backlog());
 
   // Guarded by this.
-  private final Map<Kind, Long> omitted = new EnumMap<>(Kind.class);
   private Instant minute = Instant.MIN;
   private int strangers;
-  private boolean hasWarned;
+
+  // Of the writer.
+  private Instant warnedAt = Instant.MIN;
+
+  /// Each kind has its own, so that reads cannot crowd out what is audited.
+  private record Backlog(Semaphore places, AtomicLong omitted) {
+    Backlog() {
+      this(new Semaphore(MAX_WAITING), new AtomicLong());
+    }
+  }
 
   /// @param folder null if the node has none for logs
-  RequestFiles(@Nullable Path folder, String node, InstantSource clock) {
+  /// @param writer runs one task at a time, in their order
+  RequestFiles(@Nullable Path folder, String node, InstantSource clock, Executor writer) {
     this.folder = folder;
     this.node = node;
     this.clock = clock;
+    this.writer = writer;
   }
 
   @Override
-  public synchronized void add(Entry entry) {
+  public synchronized void add(Entry asked) {
+    var entry = asked.who() == null ? ofStranger(asked) : asked;
     if (folder == null && entry.kind() == Kind.ACCESS) {
       return;
     }
@@ -55,43 +81,68 @@ final class RequestFiles implements RequestLog {
     if (!now.truncatedTo(ChronoUnit.MINUTES).equals(minute)) {
       minute = now.truncatedTo(ChronoUnit.MINUTES);
       strangers = 0;
-      hasWarned = false;
     }
-    if ((entry.who() == null && ++strangers > STRANGERS_A_MINUTE) || !write(now, entry)) {
-      omitted.merge(entry.kind(), 1L, Long::sum);
-    } else {
-      omitted.remove(entry.kind());
+    var backlog = Objects.requireNonNull(backlogs.get(entry.kind()));
+    if ((entry.who() == null && ++strangers > STRANGERS_A_MINUTE)
+        || !backlog.places().tryAcquire()) {
+      backlog.omitted().incrementAndGet();
+      return;
     }
+    writer.execute(() -> {
+      backlog.places().release();
+      long omitted = backlog.omitted().getAndSet(0);
+      if (!write(now, line(now, entry, omitted), entry.kind())) {
+        backlog.omitted().addAndGet(omitted + 1);
+      }
+    });
   }
 
-  private boolean write(Instant now, Entry entry) {
-    var line = line(now, entry);
-    if (entry.kind() == Kind.AUDIT) {
+  /// Short, and not in the log that is kept for a year.
+  private static Entry ofStranger(Entry entry) {
+    var details = new LinkedHashMap<String, Object>(entry.details());
+    details.replaceAll((_, value) -> value instanceof String text ? brief(text) : value);
+    return new Entry(
+        Kind.ACCESS,
+        null,
+        entry.via(),
+        brief(entry.action()),
+        brief(entry.target()),
+        entry.result(),
+        details);
+  }
+
+  private static String brief(String text) {
+    var start = text.substring(0, Math.min(text.length(), STRANGERS_CHARACTERS));
+    return NOT_ONE_BYTE.matcher(start).replaceAll("?");
+  }
+
+  private boolean write(Instant now, String line, Kind kind) {
+    if (kind == Kind.AUDIT) {
       LOG.log(Level.INFO, "audit: " + line);
     }
     if (folder == null) {
       return true;
     }
-    var file = folder.resolve("%s.%s.jsonl".formatted(node, Records.word(entry.kind())));
+    var file = folder.resolve("%s.%s.jsonl".formatted(node, Records.word(kind)));
     try (var out = new FileOutputStream(file.toFile(), true)) {
       out.write((line + "\n").getBytes(UTF_8));
       return true;
     } catch (IOException e) {
-      if (!hasWarned) {
-        hasWarned = true;
+      if (now.isAfter(warnedAt.plusSeconds(60))) {
+        warnedAt = now;
         LOG.log(Level.WARNING, "requests are left out of {0}: {1}", file, e.getMessage());
       }
       return false;
     }
   }
 
-  private String line(Instant now, Entry entry) {
+  private static String line(Instant now, Entry entry, long omitted) {
     var fields = new LinkedHashMap<String, @Nullable Object>();
     fields.put("time", now.toString());
     fields.putAll(Records.fields(entry));
     fields.remove("kind");
-    if (omitted.containsKey(entry.kind())) {
-      fields.put("omitted", omitted.get(entry.kind()));
+    if (omitted > 0) {
+      fields.put("omitted", omitted);
     }
     return UNSAFE.matcher(Json.text(fields)).replaceAll(found -> escaped(found.group()));
   }

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,7 +25,7 @@ class RequestFilesTest {
 
   @BeforeEach
   void open() {
-    log = new RequestFiles(folder, "g", () -> now);
+    log = new RequestFiles(folder, "g", () -> now, Runnable::run);
     access = folder.resolve("g.access.jsonl");
   }
 
@@ -66,6 +67,35 @@ class RequestFilesTest {
     log.add(entry(Kind.ACCESS, "key boss", "kept"));
 
     assertThat(access).content().contains("kept", "\"omitted\":1");
+  }
+
+  @Test
+  void aStrangerGetsAShortLineAndNoneInTheAuditLog() throws IOException {
+    var text = "\u0001\"\\键".repeat(1000);
+    log.add(new Entry(Kind.AUDIT, null, "s3", text, text, "403", Map.of("version", text)));
+
+    assertThat(Files.size(access)).isLessThan(400);
+    assertThat(folder.resolve("g.audit.jsonl")).doesNotExist();
+  }
+
+  @Test
+  void nobodyWaitsForADiskThatHangsAndReadsCrowdOutNoChange() throws IOException {
+    var waiting = new ArrayList<Runnable>();
+    log = new RequestFiles(folder, "g", () -> now, waiting::add);
+    for (int i = 0; i < RequestFiles.MAX_WAITING + 3; i++) {
+      log.add(entry(Kind.ACCESS, "key boss", "read"));
+    }
+    log.add(entry(Kind.AUDIT, "key boss", "change"));
+    assertThat(folder).isEmptyDirectory();
+    assertThat(waiting).hasSize(RequestFiles.MAX_WAITING + 1);
+
+    waiting.getFirst().run();
+    waiting.getLast().run();
+    log.add(entry(Kind.ACCESS, "key boss", "has a place again"));
+
+    assertThat(access).content().contains("\"omitted\":3");
+    assertThat(folder.resolve("g.audit.jsonl")).content().contains("change");
+    assertThat(waiting).hasSize(RequestFiles.MAX_WAITING + 2);
   }
 
   private static Entry entry(Kind kind, @Nullable String who, String target) {

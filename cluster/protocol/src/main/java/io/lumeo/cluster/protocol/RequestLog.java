@@ -29,6 +29,6 @@ public interface RequestLog {
       String result,
       Map<String, ?> details) {}
 
-  /// Notes one. It never fails: a full disk must not keep an operator from making room.
+  /// Notes one. It never fails or waits: a full disk must not keep an operator from making room.
   void add(Entry entry);
 }
