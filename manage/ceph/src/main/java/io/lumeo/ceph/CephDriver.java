@@ -6,6 +6,7 @@ import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.VolumeInspector;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
@@ -33,6 +34,11 @@ public final class CephDriver implements StorageDriver {
             "the absolute path of that user's keyring on that host, if it is not the usual one",
         "pools",
             "the pools to look after, with commas between them; all that are marked for RBD if left out");
+  }
+
+  @Override
+  public boolean isOnThisHost() {
+    return Files.exists(Path.of("/etc/ceph/ceph.conf"));
   }
 
   @Override

@@ -2,8 +2,10 @@ package io.lumeo.ceph;
 
 import io.lumeo.pools.PoolInspections;
 import io.lumeo.pools.PoolParts;
+import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.Extent;
@@ -23,6 +25,7 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Moved;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Symptoms;
 import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.VolumeInspector;
@@ -40,6 +43,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +56,7 @@ final class CephSystem implements StorageSystem {
   private final String name;
   private final CephClient client;
   private final CephReader reader;
+  private final UnusedImages unused;
   private final Diffs diffs;
   private final Exports exports;
   private final ServedClones clones;
@@ -76,6 +81,7 @@ final class CephSystem implements StorageSystem {
     this.name = name;
     this.client = client;
     this.reader = new CephReader(client);
+    this.unused = new UnusedImages(reader);
     this.diffs = new Diffs(client);
     this.exports = new Exports(client);
     this.clones = new ServedClones(client, reader, host);
@@ -112,6 +118,14 @@ final class CephSystem implements StorageSystem {
   private Look anyLook() throws StorageFailure {
     var look = lastLook;
     return look == null ? look(false) : look;
+  }
+
+  @Override
+  public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
+    var look = look(true);
+    var inventory = look.inventory(name, client);
+    var diagnosis = new Diagnosis(client, look, advisors.apply(inventory), new Symptoms(inventory));
+    return new CheckResult(inventory, diagnosis.of(client.ask(client.ceph("versions")), unused.in(look)));
   }
 
   /// Only of pools.

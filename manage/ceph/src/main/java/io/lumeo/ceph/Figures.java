@@ -23,7 +23,7 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
   record Space(long storedBytes, long availableBytes) {}
 
   /// One of Ceph's health checks, in its own words.
-  record Check(String code, boolean isError, String summary, List<String> details) {}
+  record Check(String code, String summary, List<String> details) {}
 
   static Figures of(Answer df, Answer health) throws StorageFailure {
     var spaces = new HashMap<Long, Space>();
@@ -44,7 +44,6 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
         checks.add(
             new Check(
                 code,
-                check.at("severity").text().equals("HEALTH_ERR"),
                 check.at("summary").at("message").text(),
                 details));
       }

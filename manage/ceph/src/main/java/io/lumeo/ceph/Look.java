@@ -12,6 +12,7 @@ import io.lumeo.storage.SnapshotNames;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// All that one look at a cluster has found, and the same in the storage model.
 ///
@@ -95,7 +97,8 @@ record Look(
             Map.of(),
             "Ceph checks and mends itself; its health says what it waits for.",
             client.typed("ceph", "health detail"),
-            "Add an OSD to the cluster.");
+            pool.quotaBytes() == 0 ? "Add an OSD to the cluster."
+ : "Add an OSD, or raise the quota: %s".formatted(client.typed("ceph", "osd pool set-quota " + Words.quoted(pool.name()) + " max_bytes SIZE")));
     var can = EnumSet.of(Capability.THIN_SNAPSHOT);
     if (pool.quotaBytes() > 0 && namespace.name().isEmpty()) {
       can.add(Capability.EXTEND_DATA);
@@ -146,7 +149,7 @@ record Look(
         mapping == null ? null : mapping.device(),
         written(item).isEmpty()
             ? null
-            : new Usage(item.sizeBytes(), Math.min(item.sizeBytes(), writtenUpTo(item))),
+            : usage(item),
         OwnTags.originIn(tags).orElse(uuids.get(from)),
         made.orElse(null),
         tags,
@@ -170,15 +173,18 @@ record Look(
         written.getOrDefault(item.namespace().uuid(), Map.of()).get(item.key()));
   }
 
-  /// What it and the snapshots before it hold. An object that was written again counts again.
-  long writtenUpTo(Item item) {
+  /// The same of each snapshot before it, oldest first, and of itself.
+  List<Long> writtenUpTo(Item item) {
     var sizes = written.getOrDefault(item.namespace().uuid(), Map.of());
     long last = item.snapshot() == null ? Long.MAX_VALUE : item.snapshot().id();
-    return sizes.getOrDefault(item.key(), 0L)
-        + item.image().snapshots().stream()
-            .filter(older -> older.id() < last)
-            .mapToLong(older -> sizes.getOrDefault(Item.key(item.image(), older), 0L))
-            .sum();
+    var older = item.image().snapshots().stream().filter(it -> it.id() < last).map(it -> Item.key(item.image(), it));
+    return Stream.concat(older, Stream.of(item.key())).map(key -> sizes.getOrDefault(key, 0L)).toList();
+  }
+
+  /// What it and the snapshots before it hold. An object that was written again counts again.
+  private Usage usage(Item item) {
+    long all = writtenUpTo(item).stream().mapToLong(Long::longValue).sum();
+    return new Usage(item.sizeBytes(), Math.min(item.sizeBytes(), all));
   }
 
   private static Set<Capability> capabilities(Item item) {

@@ -17,6 +17,12 @@ public interface StorageDriver {
     return Map.of();
   }
 
+  /// Whether this host is set up for a system of this kind, which then needs no configuration: it
+  /// goes by the name of its [#kind], and has no options. Must cost no more than a look at a file.
+  default boolean isOnThisHost() {
+    return false;
+  }
+
   /// Creates the system without contacting it.
   ///
   /// @param name what the configuration calls it

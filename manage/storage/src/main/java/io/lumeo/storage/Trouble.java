@@ -82,6 +82,13 @@ public enum Trouble {
   ZONES_TOO_FEW,
   WAL_ASYNC,
   CLUSTER_SLOW,
+  DISK_NEARLY_FULL,
+  TOO_FEW_REPLICAS,
+  FLAG_LEFT_SET,
+  CLOCKS_DIFFER,
+  VERSIONS_MIXED,
+  SNAPSHOTS_HOLD_SPACE,
+  VOLUME_UNUSED,
   // Only an agent sees these: they need a history or a configuration.
   SNAPSHOT_STORE_FULL_SOON,
   SNAPSHOT_STORE_FILLING_FAST,

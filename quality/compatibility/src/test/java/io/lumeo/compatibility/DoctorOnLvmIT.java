@@ -158,7 +158,7 @@ class DoctorOnLvmIT {
           .filteredOn(trouble ->
               trouble.compareTo(Trouble.TOOL_WARNING) <= 0 || Rules.of(trouble).isChecked())
           .filteredOn(trouble ->
-              !EnumSet.range(Trouble.NO_MAJORITY, Trouble.CLUSTER_SLOW).contains(trouble))
+              !EnumSet.range(Trouble.NO_MAJORITY, Trouble.VOLUME_UNUSED).contains(trouble))
           .filteredOn(trouble -> find(all, trouble, subject(trouble)).isEmpty())
           .as("not found")
           .isEmpty();

@@ -40,14 +40,9 @@ import org.junit.jupiter.api.Test;
 class OperationsOnCephIT extends OperationsSuite {
   private static final long MIB = 1 << 20;
 
-  /// Which Ceph it runs on.
-  CephRig.Release release() {
-    return CephRig.Release.INSTALLED;
-  }
-
   @Override
   Place open(Path folder) throws Exception {
-    var rig = CephRig.start(folder.resolve("c"), release());
+    var rig = CephRig.start(folder.resolve("c"));
     try {
       return new Cluster(rig, folder);
     } catch (Exception | AssertionError e) {

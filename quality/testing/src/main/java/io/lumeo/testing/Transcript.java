@@ -37,7 +37,7 @@ public final class Transcript {
   public static Transcript ofLvmHost(String recording) {
     var file = fileOfLvmHost(recording);
     try {
-      return parse(Files.readString(file));
+      return read(file);
     } catch (IOException e) {
       throw new UncheckedIOException("record it with -Drewrite in LvmInventoryIT", e);
     }
@@ -46,6 +46,11 @@ public final class Transcript {
   /// Where that recording is.
   public static Path fileOfLvmHost(String recording) {
     return Repository.path(LVM_HOSTS).resolve(recording);
+  }
+
+  /// What [#write] has kept.
+  public static Transcript read(Path file) throws IOException {
+    return parse(Files.readString(file));
   }
 
   private static Transcript parse(String text) {

@@ -131,7 +131,8 @@ public final class ConfiguredHosts {
         return new HostSettings(host.name(), as(wanted, remote));
       }
     }
-    return new HostSettings(systemName(wanted), new RemoteLvm(wanted, Command.DEFAULT_DEADLINE));
+    return HostSettings.onThisHost(wanted)
+        .orElse(new HostSettings(systemName(wanted), new RemoteLvm(wanted, Command.DEFAULT_DEADLINE)));
   }
 
   /// The settings of a pool that is named by its folder and not by a configuration.

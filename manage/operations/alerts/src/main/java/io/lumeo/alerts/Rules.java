@@ -413,6 +413,34 @@ public final class Rules {
           noteCheck(
               "Something slows a cluster down: {object} on {host}",
               "A write takes as long as its slowest replica.");
+      case DISK_NEARLY_FULL ->
+          warningCheck(
+              "A disk of a cluster is nearly full: {object} on {host}",
+              "When one disk is full, writes to every pool on it wait, however much room the others have.");
+      case TOO_FEW_REPLICAS ->
+          warningCheck(
+              "A pool keeps too few replicas: {object} on {host}",
+              "With two, or with writes to one, a single failure during a repair loses data.");
+      case FLAG_LEFT_SET ->
+          warningCheck(
+              "A flag for maintenance is set: {object} on {host}",
+              "While it is set, the cluster does not mend, check or serve as it otherwise would.");
+      case CLOCKS_DIFFER ->
+          warningCheck(
+              "The clocks of a cluster differ: {object} on {host}",
+              "Its nodes may lose their majority, and refuse the tickets of clients.");
+      case VERSIONS_MIXED ->
+          noteCheck(
+              "The nodes of a cluster run several versions: {object} on {host}",
+              "That is meant only for the hours of an upgrade.");
+      case SNAPSHOTS_HOLD_SPACE ->
+          noteCheck(
+              "The snapshots of a volume hold much of its pool: {object} on {host}",
+              "They keep every block that it has changed since they were taken.");
+      case VOLUME_UNUSED ->
+          noteCheck(
+              "Nobody has used a volume for months: {object} on {host}",
+              "It takes space, and may have been forgotten.");
       // Such snapshots live for hours: a week's horizon would alert on ones gone tomorrow.
       case SNAPSHOT_STORE_FULL_SOON ->
           fullSoon(Metric.SNAPSHOT_COW_TIME_TO_FULL_SECONDS, DAY)

@@ -16,6 +16,15 @@ import java.util.TreeMap;
 public record HostSettings(String name, Location location) {
   static final Shape<HostSettings> SHAPE = kinds();
 
+  /// The system of a provided kind that [this host is set up for][StorageDriver#isOnThisHost].
+  public static Optional<HostSettings> onThisHost(String kind) {
+    return ServiceLoader.load(StorageDriver.class).stream()
+        .map(ServiceLoader.Provider::get)
+        .filter(driver -> driver.kind().equals(kind) && driver.isOnThisHost())
+        .findFirst()
+        .map(driver -> new HostSettings(kind, new Provided(driver, Map.of())));
+  }
+
   /// What it is and how it is reached.
   ///
   /// Only the code that opens a system may tell the subtypes apart.

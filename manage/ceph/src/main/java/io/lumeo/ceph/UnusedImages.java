@@ -1,0 +1,79 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Finds the images that nobody has read or written for months. Ceph says that of one image at a
+/// time, so only those without a lock and without clones are asked about, a few hundred a look, and
+/// each once a day. Safe for use by several threads.
+final class UnusedImages {
+  static final Duration UNUSED_AFTER = Duration.ofDays(90);
+
+  private static final Duration ANSWER_LASTS = Duration.ofDays(1);
+  private static final int MOST_ASKED = 200;
+
+  private final CephReader reader;
+  private Map<String, Use> known = Map.of();
+
+  private record Use(Instant askedAt, Instant lastAt) {}
+
+  UnusedImages(CephReader reader) {
+    this.reader = reader;
+  }
+
+  /// When each was last used, by their uuids.
+  synchronized Map<String, Instant> in(Look look) throws StorageFailure {
+    var now = look.takenAt();
+    var uses = new HashMap<String, Use>();
+    int asked = 0;
+    for (var image : candidates(look)) {
+      var use = known.get(image.uuid());
+      if ((use == null || use.askedAt().plus(ANSWER_LASTS).isBefore(now)) && asked++ < MOST_ASKED) {
+        use = new Use(now, lastUse(image, now));
+      }
+      if (use != null) {
+        uses.put(image.uuid(), use);
+      }
+    }
+    known = uses;
+    var unused = new HashMap<String, Instant>();
+    uses.forEach((uuid, use) -> unused.put(uuid, use.lastAt()));
+    unused.values().removeIf(last -> !isLongAgo(last, now));
+    return unused;
+  }
+
+  /// Those that were never asked about or longest ago first, so that each has its turn.
+  private List<Item> candidates(Look look) {
+    var all = look.listings().stream().flatMap(listing -> listing.volumes().stream()).toList();
+    var parents = all.stream().map(item -> item.image().parent().replaceFirst("@.*", "")).collect(Collectors.toSet());
+    var now = look.takenAt();
+    return all.stream()
+        .filter(item -> !item.isSnapshot() && item.isAddressable() && !item.image().locked() && !OwnTags.isInTrash(item.tags()))
+        .filter(item -> !parents.contains(item.namespace().spec(item.path())) && !look.mappings().containsKey(item.namespace().spec(item.path())))
+        .filter(item -> item.label().createdAt() == null || isLongAgo(item.label().createdAt(), now))
+        .sorted(Comparator.comparing(item -> Optional.ofNullable(known.get(item.uuid())).map(Use::askedAt).orElse(Instant.MIN)))
+        .toList();
+  }
+
+  private Instant lastUse(Item image, Instant now) throws StorageFailure {
+    var info = reader.info(image);
+    var last =
+        Stream.concat(info.at("access_timestamp").time().stream(), info.at("modify_timestamp").time().stream())
+            .max(Comparator.naturalOrder())
+            .orElse(now);
+    return isLongAgo(last, now) && reader.watchers(image).isEmpty() ? last : now;
+  }
+
+  private static boolean isLongAgo(Instant then, Instant now) {
+    return then.plus(UNUSED_AFTER).isBefore(now);
+  }
+}

@@ -1,0 +1,391 @@
+package io.lumeo.ceph;
+
+import static io.lumeo.ceph.Client.MIB;
+import static io.lumeo.ceph.Client.SIZE;
+import static io.lumeo.ceph.Client.snapshotOf;
+import static io.lumeo.ceph.Client.tags;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Change.WithFileSystem;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.Inspection;
+import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.AlreadyExists;
+import io.lumeo.storage.StorageFailure.Busy;
+import io.lumeo.storage.StorageFailure.InvalidArgument;
+import io.lumeo.storage.StorageFailure.Moved;
+import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageFailure.OutOfSpace;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageFailure.Unreachable;
+import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.UsageSample;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// What the driver refuses, what it does with what is mounted, and how it recovers.
+class CephPlansTest {
+  private static final Duration DAY = Duration.ofDays(1);
+
+  private MemoryCeph host;
+  private Instant now = Instant.parse("2026-03-01T00:00:00Z");
+  private Path state;
+  private Client ceph;
+  private String pool;
+  private String db;
+  private String monday;
+
+  @BeforeEach
+  void begin(@TempDir Path folder) throws StorageFailure {
+    host = new MemoryCeph();
+    state = folder;
+    ceph = Client.of(host, Map.of(), folder, () -> now);
+    pool = ceph.pool("rbd");
+    db = ceph.create(pool, "db");
+    ceph.write("rbd/db", 0, 4096, 1);
+    monday = ceph.snapshot(db, "monday");
+    ceph.write("rbd/db", 0, 4096, 2);
+  }
+
+  private void expectRefused(Change change, Class<? extends StorageFailure> type, String words) {
+    assertThatThrownBy(() -> ceph.system().plan(change)).isInstanceOf(type).hasMessageContaining(words);
+  }
+
+  private static Change.BeginCopy copyInto(String pool, String name, @Nullable String base) {
+    return new Change.BeginCopy(pool, name, SIZE, base, name + "-there", "origin", Instant.EPOCH, tags());
+  }
+
+  @Test
+  void whatCannotBeIsRefusedBeforeAnythingRuns() throws StorageFailure {
+    var other = ceph.create(pool, "other");
+    expectRefused(new Change.CreateVolume(pool, "monday", SIZE, tags()), AlreadyExists.class, "already");
+    expectRefused(new Change.CreateVolume(pool, "a/b", SIZE, tags()), InvalidArgument.class, "not a volume name");
+    expectRefused(new Change.CreateVolume(pool, "odd", 513, tags()), InvalidArgument.class, "multiple of 512");
+    expectRefused(new Change.CreateVolume(pool, "x", SIZE, tags("a b")), InvalidArgument.class, "cannot be a tag");
+    expectRefused(new Change.CreateVolume(pool, "x", SIZE, tags(), "/key"), Unsupported.class, "encryption");
+    expectRefused(snapshotOf(monday, "again"), Refused.class, "is a snapshot");
+    expectRefused(snapshotOf("nothing", "x"), NotFound.class, "look again");
+    expectRefused(new Change.RollBack(other, monday, true, null), Refused.class, "no snapshot of");
+    expectRefused(new Change.ExtendVolume(db, MIB, WithFileSystem.LEAVE), InvalidArgument.class, "would be lost");
+    expectRefused(new Change.ExtendVolume(db, 2 * SIZE, WithFileSystem.GROW), Unsupported.class, "is mounted on memory");
+    expectRefused(new Change.ExtendPoolData(pool, 1L << 40), Unsupported.class, "no quota");
+    expectRefused(new Change.Purge(db), Refused.class, "not in the trash");
+    expectRefused(new Change.Lock(db), Unsupported.class, "'lock'");
+    expectRefused(copyInto(pool, "copy", db), Refused.class, "no whole copy");
+    assertThatThrownBy(() -> ceph.system().open(db, List.of(), true)).isInstanceOf(Refused.class);
+    assertThatThrownBy(() -> ceph.system().delta(db, null)).isInstanceOf(Unsupported.class);
+  }
+
+  @Test
+  void whatIsSoAlreadyIsNoStep() throws StorageFailure {
+    for (var change : List.of(new Change.Rename(db, "db"), new Change.SetTags(db, tags(), tags("x")), new Change.Activate(db, true),
+        new Change.ExtendVolume(db, SIZE, WithFileSystem.LEAVE), new Change.ShrinkVolume(db, SIZE), new Change.CompleteCopy(db))) {
+      assertThat(ceph.apply(change).result()).isEqualTo(Outcome.Result.UNCHANGED);
+    }
+  }
+
+  @Test
+  void anImageInUseIsNotOverwrittenOrRemoved() throws StorageFailure {
+    var plan = ceph.system().plan(new Change.Delete(db));
+    host.image("rbd/db").watched = true;
+
+    assertThatThrownBy(() -> ceph.system().apply(plan, Progress.none())).isInstanceOf(Busy.class);
+    for (var change : List.of(new Change.Trash(db, DAY), new Change.RollBack(db, monday, true, null), new Change.ShrinkVolume(db, MIB), new Change.Trim(db))) {
+      expectRefused(change, Busy.class, "10.0.0.7");
+    }
+    assertThat(ceph.volume(db).open()).isTrue();
+    assertThatThrownBy(() -> ceph.system().preview(new Change.Delete(db))).isInstanceOf(Busy.class);
+  }
+
+  @Test
+  void aNameThatRbdWouldMisreadIsNeverPassedToIt() throws StorageFailure {
+    host.image("rbd/db").name = "other@db";
+
+    expectRefused(new Change.Delete(monday), Refused.class, "cannot name");
+    assertThat(ceph.volume(db).name()).isEqualTo("other@db");
+  }
+
+  @Test
+  void aPlanHoldsOnlyForWhatItSaw() throws StorageFailure {
+    var plan = ceph.system().plan(new Change.SetTags(monday, tags("a"), tags()));
+    ceph.apply(new Change.SetTags(monday, tags(OwnTags.hold("audit")), tags()));
+
+    assertThatThrownBy(() -> ceph.system().apply(plan, Progress.none())).isInstanceOf(Moved.class);
+  }
+
+  @Test
+  void theTrashKeepsItsTimeAndLeavesNoLabel() throws StorageFailure {
+    ceph.apply(new Change.Trash(monday, DAY.multipliedBy(7)));
+    ceph.apply(new Change.RestoreFromTrash(monday));
+    assertThat(ceph.volume(monday).name()).isEqualTo("monday");
+    ceph.apply(new Change.Trash(monday, DAY.multipliedBy(7)));
+    ceph.apply(new Change.Trash(monday, DAY));
+    assertThat(ceph.system().plan(new Change.Trash(monday, DAY.multipliedBy(2))).isEmpty()).isTrue();
+    expectRefused(new Change.Purge(monday), Refused.class, "stays in the trash");
+
+    now = now.plus(DAY);
+    ceph.apply(new Change.Purge(monday));
+
+    assertThat(ceph.paths("rbd")).containsExactly("db");
+    assertThat(host.omaps.get("")).hasSize(1);
+  }
+
+  @Test
+  void aFullPoolOnlyRemovesAndRaisesItsQuota() throws StorageFailure {
+    host.quotaBytes = MIB;
+    host.poolFlags.add("full_quota");
+    now = now.plus(DAY);
+    assertThat(ceph.system().usage()).extracting(it -> it.health().state()).containsExactly(Health.State.OUT_OF_SPACE);
+    host.before = line -> assertThat(line).as("would wait").doesNotContain("rmomapkey", "setomapval");
+
+    expectRefused(new Change.Trash(monday, DAY), OutOfSpace.class, "--now");
+    ceph.apply(new Change.Delete(monday));
+    ceph.apply(new Change.ExtendPoolData(pool, 2 * MIB));
+
+    assertThat(ceph.system().usage()).extracting(UsageSample::data).containsExactly(new Usage(2 * MIB, MIB));
+    assertThat(ceph.system().details(pool)).containsEntry("quotaBytes", 2 * MIB).containsEntry("nearFullPercent", 85L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ext4 resize2fs /dev/db", "xfs xfs_growfs -d /mnt/db", "btrfs btrfs filesystem resize max /mnt/db"})
+  void aMountedFileSystemGrowsWithItsImageAndIsTrimmed(String row) throws StorageFailure {
+    var fields = row.split(" ", 2);
+    host.mounted.put("db", fields[0]);
+    var ran = new ArrayList<String>();
+    host.before = line -> ran.add(String.join(" ", line));
+
+    ceph.apply(new Change.ExtendVolume(db, 2 * SIZE, WithFileSystem.GROW_IF_SEEN));
+    ceph.apply(new Change.Trim(db));
+
+    assertThat(ran).containsSubsequence(fields[1], "fstrim /mnt/db");
+    assertThat(ceph.system().plan(new Change.GrowFileSystem(db)).steps()).hasSize(1);
+    assertThat(ceph.volume(db).fileSystem()).isEqualTo(new FileSystem(fields[0], null, "/mnt/db", new Usage(1000, 400)));
+  }
+
+  // --- one instant
+
+  private Change snapshotsOf(String... images) {
+    return new Change.CreateSnapshots(IntStream.range(0, images.length).mapToObj(i -> snapshotOf(images[i], "at-once-" + i)).toList());
+  }
+
+  private void writeAfterEachSnapshot(String... specs) {
+    host.before = line -> {
+      if (line.contains("create") || line.contains("diff")) {
+        Stream.of(specs).forEach(spec -> host.image(spec).blocks.put(0L, new byte[MemoryCeph.BLOCK]));
+      }
+    };
+  }
+
+  @Test
+  void ofImagesAtOneInstantTheMountedAreFrozenAndOneMayBeWritten() throws StorageFailure {
+    var change = snapshotsOf(db, ceph.create(pool, "idle"), ceph.create(pool, "local"));
+    host.image("rbd/db").watched = true;
+    host.mounted.put("local", "ext4");
+    writeAfterEachSnapshot("rbd/db");
+
+    assertThat(ceph.system().plan(change).steps().getFirst().arguments()).containsSequence(CreationPlans.FROZEN, "frozen", "/mnt/local");
+    assertThat(ceph.apply(change).result()).isEqualTo(Outcome.Result.DONE);
+  }
+
+  @Test
+  void snapshotsThatAreNotOfOneInstantAreTakenBack() throws StorageFailure {
+    var change = snapshotsOf(db, ceph.create(pool, "log"));
+    writeAfterEachSnapshot("rbd/db", "rbd/log");
+
+    assertThatThrownBy(() -> ceph.apply(change)).isInstanceOf(Busy.class).hasMessageContaining("not of one instant");
+
+    assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday", "log");
+  }
+
+  // --- cut plans
+
+  /// As if the process had been killed.
+  private static final class Died extends Error {
+    private static final long serialVersionUID = 1;
+  }
+
+  private Change change(String kind) throws StorageFailure {
+    return switch (kind) {
+      case "create" -> new Change.CreateVolume(pool, "new", SIZE, tags());
+      case "clone" -> new Change.CreateClone(db, "new", true, tags());
+      case "snapshots" -> snapshotsOf(db, ceph.create(pool, "log"));
+      case "trash" -> new Change.Trash(monday, DAY);
+      case "protect" -> new Change.SetTags(monday, tags("a", Item.PROTECTED), tags());
+      case "delete" -> new Change.Delete(db);
+      case "roll back" -> new Change.RollBack(db, monday, true, "safety");
+      default -> new Change.CompleteCopy(ceph.make(copyInto(pool, "copy", null), pool));
+    };
+  }
+
+  /// All that a user sees, but for what differs between two plans.
+  private List<String> seen() throws StorageFailure {
+    return ceph.system().outline().volumes().stream()
+        .filter(volume -> !volume.name().startsWith("lumeo-before-finish"))
+        .map(it -> (it.name() + it.kind() + it.sizeBytes() + it.tags()).replaceAll("(trash-|run=|origin=)[\\w-]+", ""))
+        .toList();
+  }
+
+  /// Cuts it before its `command`th command since its journal began.
+  private boolean isCut(Change change, int command) throws StorageFailure {
+    var plan = ceph.system().plan(change);
+    var left = new AtomicInteger(command);
+    host.before = _ -> {
+      if (Files.exists(state.resolve("plans/ceph/" + plan.id() + ".json")) && left.getAndDecrement() == 0) {
+        throw new Died();
+      }
+    };
+    try {
+      ceph.system().apply(plan, Progress.none());
+      return false;
+    } catch (Died _) {
+      return true;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"create", "clone", "snapshots", "trash", "protect", "delete", "roll back", "complete"})
+  void aPlanThatIsCutAnywhereEndsWholeOrNotAtAll(String kind) throws StorageFailure {
+    var folder = state;
+    var whole = change(kind);
+    var before = seen();
+    ceph.apply(whole);
+    var after = seen();
+    for (int command = 0; ; command++) {
+      begin(folder.resolve("cut-" + command));
+      if (!isCut(change(kind), command)) {
+        assertThat(command).isPositive();
+        return;
+      }
+      var outcome = ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none());
+
+      assertThat(seen()).as("cut at %d", command).isEqualTo(outcome.result() == Outcome.Result.DONE ? after : before);
+      assertThat(ceph.system().unfinished()).isEmpty();
+    }
+  }
+
+  @Test
+  void aRollbackThatIsFinishedLateKeepsWhatWasWrittenSince() throws StorageFailure {
+    assertThat(isCut(new Change.RollBack(db, monday, true, null), 0)).isTrue();
+    ceph.write("rbd/db", 0, 4096, 9);
+    var cut = ceph.system().unfinished().getFirst();
+    assertThatThrownBy(() -> ceph.system().undo(cut, Progress.none())).isInstanceOf(Refused.class);
+    host.image("rbd/db").watched = true;
+    assertThatThrownBy(() -> ceph.system().finish(cut, Progress.none())).hasMessageContaining("is in use");
+    host.image("rbd/db").watched = false;
+
+    ceph.system().finish(cut, Progress.none());
+
+    assertThat(ceph.content("rbd/db").get(0)).isEqualTo((byte) 1);
+    assertThat(ceph.content("rbd/" + ceph.paths("rbd").getLast()).get(0)).isEqualTo((byte) 9);
+  }
+
+  @Test
+  void aStepThatFailsTakesBackThoseBeforeIt() throws StorageFailure {
+    host.before = line -> {
+      if (line.contains("rename")) {
+        throw new MemoryCeph.Errno(17);
+      }
+    };
+
+    assertThatThrownBy(() -> ceph.create(pool, "raced")).isInstanceOf(AlreadyExists.class);
+
+    assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday");
+    assertThat(host.omaps.get("")).hasSize(2);
+  }
+
+  // --- content
+
+  private long exports() {
+    return host.ran.stream().filter(command -> command.arguments().contains("export-diff")).count();
+  }
+
+  @Test
+  void allBatchesOfADeltaAreReadFromOneExportAndOtherPartsFromAWholeOne() throws StorageFailure {
+    ceph.write("rbd/db", MIB, 4096, 3);
+    ceph.snapshot(db, "tuesday");
+    var tuesday = ceph.volume("rbd/tuesday").uuid();
+    ceph.write("rbd/db", 2 * MIB, 4096, 4);
+    ceph.write("rbd/db", 3 * MIB, 4096, 5);
+    var wednesday = ceph.snapshot(db, "wednesday");
+    var read = new ArrayList<Integer>();
+    var parts = new ArrayList<>(ceph.system().delta(wednesday, tuesday).written());
+    parts.add(new Extent(MIB + 512, 512));
+
+    for (var part : parts) {
+      try (var open = ceph.system().open(wednesday, List.of(part), false)) {
+        read.add((int) open.read(0, 512).get());
+      }
+    }
+
+    assertThat(read).containsExactly(4, 5, 3);
+    assertThat(exports()).isEqualTo(2);
+  }
+
+  @Test
+  void anExportThatFailsIsNoRunOfZeroes() throws StorageFailure {
+    try (var open = ceph.system().open(monday, List.of(new Extent(0, 512)), false)) {
+      host.before = _ -> {
+        throw new MemoryCeph.Errno(110);
+      };
+      assertThatThrownBy(() -> open.read(0, 512)).isInstanceOf(Unreachable.class);
+    }
+  }
+
+  @Test
+  void aCopyIsNotBuiltOnAnImageThatSomebodyWroteTo() throws StorageFailure {
+    var first = ceph.make(copyInto(pool, "first", null), pool);
+    ceph.apply(new Change.CompleteCopy(first));
+    ceph.write(String.valueOf(ceph.system().details(first).get("rbd")).replace("@first", ""), 0, 4096, 9);
+
+    var second = ceph.make(copyInto(pool, "second", first), first);
+
+    assertThat(ceph.contentOf(second).get(0)).isZero();
+  }
+
+  @Test
+  void anInspectionLeavesNothingEvenIfItIsKilled() throws StorageFailure {
+    var addresses = new ArrayList<String>();
+    var system = CephDriver.on(host, "ceph", Map.of("user", "lumeo"), state, () -> now, (_, address, _, _) -> {
+      addresses.add(address);
+      return new Inspection(List.of(), List.of());
+    });
+    var request = new InspectionRequest(monday, true, List.of(), Map.of(), List.of(), null);
+    system.inspect(request, Progress.none());
+    assertThat(addresses).singleElement().asString().startsWith("nbd+unix:");
+
+    host.before = _ -> {
+      if (addresses.size() > 1) {
+        throw new Died();
+      }
+    };
+    assertThatThrownBy(() -> system.inspect(request, Progress.none())).isInstanceOf(Died.class);
+    host.before = _ -> {};
+    system.finish(system.unfinished().getFirst(), Progress.none());
+
+    assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday");
+    assertThat(host.ran).filteredOn(command -> command.program().equals("qemu-nbd")).hasSize(2).allMatch(command -> command.arguments().getLast().endsWith(":id=lumeo"));
+  }
+}

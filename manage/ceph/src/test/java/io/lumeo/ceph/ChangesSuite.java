@@ -1,0 +1,241 @@
+package io.lumeo.ceph;
+
+import static io.lumeo.ceph.Client.MIB;
+import static io.lumeo.ceph.Client.SIZE;
+import static io.lumeo.ceph.Client.snapshotOf;
+import static io.lumeo.ceph.Client.tags;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.copies.Copied;
+import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Cancelled;
+import io.lumeo.storage.Volume;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What the driver does, the same on a Ceph in memory and on real ones. The tests share one cluster.
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class ChangesSuite {
+  private static final String TENANT = "rbd/tenant";
+
+  private Client ceph;
+  private String pool;
+  private String tenant;
+
+  abstract Client open(Path folder) throws Exception;
+
+  /// Makes the namespace `rbd/tenant`, which takes an administrator.
+  abstract void createTenant() throws Exception;
+
+  final Client ceph() {
+    return ceph;
+  }
+
+  final String pool() {
+    return pool;
+  }
+
+  @BeforeAll
+  void begin(@TempDir Path folder) throws Exception {
+    ceph = open(folder);
+    createTenant();
+    var pools = ceph.system().outline();
+    pool = pools.pool("rbd").orElseThrow().uuid();
+    tenant = pools.pool(TENANT).orElseThrow().uuid();
+  }
+
+  @Test
+  void snapshotsOutliveTheirImageAndClonesTheirSnapshot() throws StorageFailure {
+    var image = ceph.create(pool, "mortal");
+    ceph.write("rbd/mortal", 0, 4096, 7);
+    var snapshot = ceph.snapshot(image, "mortal-1");
+    var clone = ceph.make(new Change.CreateClone(snapshot, "heir", true, tags()), snapshot);
+
+    ceph.apply(new Change.Delete(image));
+    var seen = ceph.system().outline();
+    assertThat(seen.volume(image)).isEmpty();
+    assertThat(seen.volume(snapshot).orElseThrow().origin()).isEqualTo(image);
+    assertThat(ceph.contentOf(snapshot).get(0)).isEqualTo((byte) 7);
+
+    ceph.apply(new Change.Delete(snapshot));
+    assertThat(ceph.paths("rbd")).noneMatch(path -> path.contains("mortal") || path.startsWith("lumeo-deleted"));
+    assertThat(ceph.contentOf(clone).get(0)).isEqualTo((byte) 7);
+  }
+
+  @Test
+  void anImageIsClonedRenamedAndResized() throws StorageFailure {
+    var image = ceph.create(pool, "model");
+    ceph.write("rbd/model", 0, 4096, 3);
+    var clone = ceph.make(new Change.CreateClone(image, "twin", true, tags("a")), image);
+    ceph.apply(new Change.Rename(clone, "sibling"));
+    ceph.apply(new Change.ShrinkVolume(clone, MIB));
+
+    var seen = ceph.volume("rbd/sibling");
+    assertThat(seen.uuid()).isEqualTo(clone);
+    assertThat(seen.origin()).isEqualTo(image);
+    assertThat(seen.sizeBytes()).isEqualTo(MIB);
+    assertThat(seen.tags()).contains("a", OwnTags.MANAGED, OwnTags.CLONE);
+    assertThat(ceph.content("rbd/sibling").get(0)).isEqualTo((byte) 3);
+    assertThat(ceph.paths("rbd")).noneMatch(path -> path.startsWith("model@"));
+  }
+
+  @Test
+  void aRollbackKeepsWhatItReplaces() throws StorageFailure {
+    var image = ceph.create(pool, "fickle");
+    ceph.write("rbd/fickle", 0, 4096, 1);
+    var good = ceph.snapshot(image, "good");
+    ceph.write("rbd/fickle", 0, 4096, 2);
+
+    ceph.apply(new Change.RollBack(image, good, false, "safety"));
+
+    assertThat(ceph.content("rbd/fickle").get(0)).isEqualTo((byte) 1);
+    assertThat(ceph.content("rbd/fickle@safety").get(0)).isEqualTo((byte) 2);
+    assertThat(ceph.paths("rbd")).doesNotContain("fickle@good");
+  }
+
+  @Test
+  void protectionIsAHold() throws StorageFailure {
+    var snapshot = ceph.snapshot(ceph.create(pool, "golden"), "base");
+    ceph.rbd("snap", "protect", "rbd/golden@base");
+    assertThatThrownBy(() -> ceph.apply(new Change.Delete(snapshot))).hasMessageContaining("held by rbd-protect");
+
+    ceph.apply(new Change.SetTags(snapshot, tags(), tags(Item.PROTECTED)));
+    ceph.apply(new Change.Delete(snapshot));
+
+    assertThat(ceph.paths("rbd")).doesNotContain("golden@base");
+  }
+
+  @Test
+  void whatOthersPutIntoCephsTrashComesBackOrGoes() throws StorageFailure {
+    ceph.rbd("create", "--size", SIZE + "B", TENANT + "/theirs");
+    ceph.rbd("trash", "mv", TENANT + "/theirs");
+    var trashed = new NameResolver(ceph.system().outline()).trashed(TENANT + "/theirs");
+    assertThat(trashed.sizeBytes()).isEqualTo(SIZE);
+    assertThat(OwnTags.trashedUntilIn(trashed.tags())).as("no agent purges it").isEmpty();
+
+    ceph.apply(new Change.RestoreFromTrash(trashed.uuid()));
+    assertThatThrownBy(() -> ceph.apply(new Change.Delete(trashed.uuid()))).hasMessageContaining("lumeo.managed");
+
+    ceph.rbd("trash", "mv", TENANT + "/theirs");
+    ceph.apply(new Change.Delete(trashed.uuid(), true));
+    assertThat(ceph.other().ask(ceph.other().rbd("trash", "ls", TENANT)).each()).isEmpty();
+  }
+
+  @Test
+  void severalImagesAreSnapshottedByOnePlan() throws StorageFailure {
+    var change = new Change.CreateSnapshots(List.of(snapshotOf(ceph.create(pool, "data"), "data-1"), snapshotOf(ceph.create(pool, "log"), "log-1")));
+
+    ceph.apply(change);
+
+    assertThat(ceph.paths("rbd")).contains("data@data-1", "log@log-1");
+  }
+
+  @Test
+  void aSnapshotCostsWhatWasWrittenBeforeAndAgainAfterIt() throws StorageFailure {
+    var image = ceph.create(pool, "costly");
+    ceph.write("rbd/costly", 0, (int) (8 * MIB), 1);
+    var first = ceph.snapshot(image, "costly-1");
+    ceph.write("rbd/costly", 0, 4096, 2);
+    var second = ceph.snapshot(image, "costly-2");
+    ceph.write("rbd/costly", 4 * MIB, 4096, 3);
+
+    assertThat(ceph.system().snapshotSpace(pool)).contains(new SnapshotSpace(first, 4 * MIB, 4 * MIB), new SnapshotSpace(second, 0, 4 * MIB));
+    assertThat(ceph.system().exclusiveBytes(Set.of(image, first), Progress.none())).isEqualTo(Map.of(image, 4 * MIB, first, 4 * MIB));
+  }
+
+  // --- copies
+
+  private Copied copy(String snapshot, String to, String name, Progress progress) throws StorageFailure {
+    var copier = new SnapshotCopier(ceph.system(), ceph.system(), (_, change) -> ceph.apply(change));
+    return copier.copy(new CopyRequest(snapshot, to, name, tags(), "copy"), progress);
+  }
+
+  private Copied expectCopied(String snapshot, String to, String name) throws StorageFailure {
+    var copied = copy(snapshot, to, name, Progress.none());
+    assertThat(ceph.contentOf(copied.volume()).mismatch(ceph.contentOf(snapshot))).as("where %s differs", name).isEqualTo(-1);
+    return copied;
+  }
+
+  @Test
+  void onlyWhatChangedTravelsAndCopiesShareOneImage() throws StorageFailure {
+    var image = ceph.create(pool, "source");
+    ceph.write("rbd/source", 4 * MIB - 8192, 16384, 1);
+    ceph.write("rbd/source", 8 * MIB, 65536, 2);
+    var first = expectCopied(ceph.snapshot(image, "source-1"), tenant, "copy-1");
+
+    ceph.apply(new Change.ExtendVolume(image, SIZE + 4 * MIB, Change.WithFileSystem.LEAVE));
+    ceph.write("rbd/source", 4 * MIB, 4096, 3);
+    ceph.write("rbd/source", 8 * MIB, (int) (4 * MIB), 0);
+    ceph.write("rbd/source", SIZE, 4096, 4);
+    var second = expectCopied(ceph.snapshot(image, "source-2"), tenant, "copy-2");
+
+    assertThat(second.carriedBytes()).isEqualTo(8192);
+    var holder = String.valueOf(ceph.system().details(first.volume()).get("rbd")).replaceAll(".*/|@.*", "");
+    assertThat(ceph.paths(TENANT)).contains(holder + "@copy-1", holder + "@copy-2");
+    assertThat(ceph.system().outline().volumes()).extracting(Volume::name).doesNotContain(holder);
+
+    expectCopied(second.volume(), pool, "source-2");
+    ceph.apply(new Change.Delete(first.volume()));
+    ceph.apply(new Change.SetTags(second.volume(), tags(), tags(OwnTags.hold("copy"))));
+    ceph.apply(new Change.Delete(second.volume()));
+    assertThat(ceph.paths(TENANT)).noneMatch(path -> path.startsWith(holder));
+  }
+
+  @Test
+  void aCloneIsCopiedWithWhatItInheritsAndWithoutWhatItDiscarded() throws StorageFailure {
+    var image = ceph.create(pool, "parent");
+    ceph.write("rbd/parent", 0, (int) SIZE, 1);
+    var base = ceph.snapshot(image, "parent-1");
+    var clone = ceph.make(new Change.CreateClone(base, "child", true, tags()), base);
+    var early = ceph.snapshot(clone, "child-1");
+    ceph.write("rbd/child", 4096, 4096, 2);
+    ceph.write("rbd/child", 4 * MIB, (int) (4 * MIB), 0);
+    var late = ceph.snapshot(clone, "child-2");
+
+    expectCopied(late, tenant, "late");
+    // Its base is newer than itself, which Ceph cannot compare with.
+    assertThat(expectCopied(early, tenant, "early").base()).contains("child-2");
+    assertThat(ceph.system().delta(late, early).bytes()).isLessThanOrEqualTo(4 * MIB);
+  }
+
+  @Test
+  void aCopyThatWasStoppedGoesOn() throws StorageFailure {
+    var image = ceph.create(pool, "slow");
+    ceph.write("rbd/slow", 0, (int) (5 * MIB), 5);
+    var snapshot = ceph.snapshot(image, "slow-1");
+    var stopping =
+        new Progress() {
+          private long done;
+
+          @Override
+          public void report(String what, long now, long total) {
+            done = now;
+          }
+
+          @Override
+          public boolean isCancelled() {
+            return done > 0;
+          }
+        };
+    assertThatThrownBy(() -> copy(snapshot, tenant, "begun", stopping)).isInstanceOf(Cancelled.class);
+    var begun = ceph.volume(TENANT + "/begun");
+    assertThat(begun.isSnapshot()).isFalse();
+
+    assertThat(expectCopied(snapshot, tenant, "begun").volume()).isEqualTo(begun.uuid());
+    assertThat(ceph.volume(begun.uuid()).origin()).isEqualTo(image);
+  }
+}

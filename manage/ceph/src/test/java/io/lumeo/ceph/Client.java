@@ -1,0 +1,107 @@
+package io.lumeo.ceph;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.Commands;
+import io.lumeo.pools.FileSystemInspector;
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Symptom;
+import io.lumeo.storage.Volume;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/// What tests do to a cluster: through the driver, and past it as other users of Ceph would.
+///
+/// @param other runs Ceph's programs as those do
+record Client(StorageSystem system, CephClient other) {
+  static final long MIB = 1 << 20;
+  static final long SIZE = 12 * MIB;
+
+  /// The driver and others on one host.
+  static Client of(Commands host, Map<String, String> options, Path state, InstantSource clock) throws StorageFailure {
+    return new Client(CephDriver.on(host, "ceph", options, state, clock, FileSystemInspector.NONE), new CephClient(host, CephSettings.of("ceph", options)));
+  }
+
+  static SortedSet<String> tags(String... tags) {
+    return new TreeSet<>(List.of(tags));
+  }
+
+  static Change.CreateSnapshot snapshotOf(String volume, String name) {
+    return new Change.CreateSnapshot(volume, name, null, true, true, tags());
+  }
+
+  Outcome apply(Change change) throws StorageFailure {
+    return system.apply(system.plan(change), Progress.none());
+  }
+
+  /// The uuid of what a change makes from `source`.
+  String make(Change change, String source) throws StorageFailure {
+    return apply(change).volumes().stream().filter(uuid -> !uuid.equals(source)).findFirst().orElseThrow();
+  }
+
+  String pool(String name) throws StorageFailure {
+    return system.outline().pool(name).orElseThrow().uuid();
+  }
+
+  String create(String pool, String name) throws StorageFailure {
+    return make(new Change.CreateVolume(pool, name, SIZE, tags()), pool);
+  }
+
+  String snapshot(String volume, String name) throws StorageFailure {
+    return make(snapshotOf(volume, name), volume);
+  }
+
+  Volume volume(String nameOrUuid) throws StorageFailure {
+    return system.inventory().volume(nameOrUuid).orElseThrow(() -> new AssertionError("no " + nameOrUuid));
+  }
+
+  String rbd(String... arguments) throws StorageFailure {
+    return other.expectSuccess(Command.of(other.rbd(arguments)).writingBytes());
+  }
+
+  /// The images and snapshots as `rbd` lists them.
+  List<String> paths(String namespace) throws StorageFailure {
+    var paths = new ArrayList<String>();
+    for (var row : other.ask(other.rbd("ls", "--long", namespace)).each()) {
+      paths.add(row.at("image").text() + (row.at("snapshot").isThere() ? "@" + row.at("snapshot").text() : ""));
+    }
+    return paths;
+  }
+
+  /// Fills a range with a value; 0 discards it.
+  void write(String spec, long offset, int lengthBytes, int value) throws StorageFailure {
+    var data = new byte[value == 0 ? 0 : lengthBytes];
+    Arrays.fill(data, (byte) value);
+    var diff = ByteBuffer.allocate(32 + data.length).order(ByteOrder.LITTLE_ENDIAN).put("rbd diff v1\n".getBytes(UTF_8));
+    diff.put((byte) (value == 0 ? 'z' : 'w')).putLong(offset).putLong(lengthBytes).put(data).put((byte) 'e');
+    other.expectSuccess(Command.of(other.rbd("import-diff", "--no-progress", "-", spec)).reading(diff.flip()));
+  }
+
+  /// All of it, by another program than the driver uses.
+  ByteBuffer content(String spec) throws StorageFailure {
+    return ByteBuffer.wrap(rbd("export", "--no-progress", spec, "-").getBytes(StandardCharsets.ISO_8859_1));
+  }
+
+  ByteBuffer contentOf(String uuid) throws StorageFailure {
+    return content(String.valueOf(system.details(uuid).get("rbd")));
+  }
+
+  List<Symptom> symptoms() throws StorageFailure {
+    return system.diagnose(inventory -> new Advisor(inventory, system::preview, List.of())).symptoms();
+  }
+}

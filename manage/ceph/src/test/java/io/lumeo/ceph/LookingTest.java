@@ -1,0 +1,145 @@
+package io.lumeo.ceph;
+
+import static io.lumeo.ceph.Client.MIB;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.lumeo.storage.Capability;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Denied;
+import io.lumeo.storage.StorageFailure.InvalidArgument;
+import io.lumeo.storage.Symptom;
+import io.lumeo.storage.Trouble;
+import io.lumeo.testing.ScriptedCommands;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// What a look costs, what the doctor finds, and what no message may say.
+class LookingTest {
+  private static final String KEY = "AQBvaBFZAAAAABAA9VHgwCg3rWn8fMaX8KL01A==";
+
+  private final MemoryCeph host = new MemoryCeph();
+  private Path state;
+  private Client ceph;
+
+  @BeforeEach
+  void begin(@TempDir Path folder) throws StorageFailure {
+    state = folder;
+    ceph = Client.of(host, Map.of(), folder, InstantSource.fixed(Instant.parse("2026-03-01T00:00:00Z")));
+  }
+
+  private int processesOfALook() throws StorageFailure {
+    host.ran.clear();
+    ceph.symptoms();
+    return host.ran.size();
+  }
+
+  @Test
+  void aLookCostsNoProcessPerImageOnceItKnowsThem() throws StorageFailure {
+    ceph.rbd("create", "--size", "512B", "rbd/one");
+    processesOfALook();
+    int few = processesOfALook();
+    for (int i = 0; i < 20; i++) {
+      ceph.rbd("create", "--size", "512B", "rbd/vm" + i);
+      ceph.rbd("snap", "create", "rbd/vm" + i + "@daily");
+    }
+    processesOfALook();
+
+    assertThat(processesOfALook()).isEqualTo(few);
+    ceph.system().usage();
+    assertThat(host.ran).hasSize(few);
+  }
+
+  private void warn(String code, String summary, boolean muted) {
+    host.checks.put(code, Map.of("summary", Map.of("message", summary), "detail", List.of(Map.of("message", "in detail")), "muted", muted));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"OSD_NEARFULL DISK_NEARLY_FULL", "OSD_DOWN NODE_DOWN", "MON_DOWN NODE_DOWN", "PG_AVAILABILITY DATA_UNAVAILABLE", "PG_BACKFILL_FULL REPLICAS_MISSING",
+      "PG_DAMAGED REPLICA_DAMAGED", "SLOW_OPS CLUSTER_SLOW", "MON_CLOCK_SKEW CLOCKS_DIFFER", "OSD_FLAGS FLAG_LEFT_SET", "OF_A_LATER_RELEASE TOOL_WARNING"})
+  void aHealthCheckIsToldInCephsWordsWithACommand(String row) throws StorageFailure {
+    var fields = row.split(" ", 2);
+    warn(fields[0], "so it says", false);
+    warn("MUTED", "nobody wants to hear it", true);
+
+    assertThat(ceph.symptoms()).singleElement().satisfies(symptom -> {
+      assertThat(symptom.trouble()).isEqualTo(Trouble.valueOf(fields[1]));
+      assertThat(symptom.detail()).isEqualTo("so it says; in detail");
+      assertThat(symptom.advice().getFirst().text()).startsWith("ceph ");
+    });
+  }
+
+  @Test
+  void whatCephDoesNotMindIsFoundToo() throws StorageFailure {
+    host.flags.addAll(List.of("noout", "sortbitwise", "pauserd", "pausewr"));
+    host.versions.put("ceph version 18.2.7 (6b0e988052ec) reef (stable)", 1);
+    host.replicas = 2;
+    host.quotaBytes = 32 * MIB;
+    ceph.rbd("create", "--size", 8 * MIB + "B", "rbd/forgotten");
+    ceph.rbd("create", "--size", 8 * MIB + "B", "rbd/busy");
+    host.image("rbd/busy").watched = true;
+    ceph.write("rbd/busy", 0, 4096, 1);
+    ceph.rbd("snap", "create", "rbd/busy@old");
+    assertThat(ceph.symptoms()).extracting(Symptom::trouble).doesNotContain(Trouble.SNAPSHOTS_HOLD_SPACE);
+    ceph.write("rbd/busy", 0, 4096, 2);
+
+    var symptoms = ceph.symptoms();
+
+    assertThat(symptoms).extracting(Symptom::trouble, Symptom::object).containsExactly(
+        tuple(Trouble.FLAG_LEFT_SET, "noout"), tuple(Trouble.FLAG_LEFT_SET, "pause"), tuple(Trouble.VERSIONS_MIXED, "ceph"),
+        tuple(Trouble.TOO_FEW_REPLICAS, "rbd"), tuple(Trouble.SNAPSHOTS_HOLD_SPACE, "rbd/busy"), tuple(Trouble.VOLUME_UNUSED, "rbd/forgotten"));
+    assertThat(symptoms.getFirst().advice().getFirst().text()).endsWith("ceph osd unset noout");
+    assertThat(symptoms.get(2).detail()).endsWith("1 × 18.2.7 reef (stable), 5 × 16.2.15 pacific (stable)");
+  }
+
+  @Test
+  void aDamagedLabelCostsItsTagsAndNoMore() throws StorageFailure {
+    var pool = ceph.pool("rbd");
+    ceph.create(pool, "hit");
+    var spared = ceph.create(pool, "spared");
+    var omap = Objects.requireNonNull(host.omaps.get(""));
+    omap.put(omap.firstKey(), "{\"tags\":");
+
+    assertThat(ceph.system().inventory().warnings()).singleElement().asString().contains("cannot be read");
+    assertThat(ceph.volume("rbd/hit").can(Capability.TRASH)).isFalse();
+    assertThat(ceph.volume(spared).can(Capability.TRASH)).isTrue();
+  }
+
+  @Test
+  void aKeyIsInNoMessage() throws StorageFailure {
+    for (var option : List.of("keyring", "user", "conf")) {
+      assertThatThrownBy(() -> new CephDriver().open("ceph", Map.of(option, KEY), state, InstantSource.system()))
+          .isInstanceOf(InvalidArgument.class).hasMessageContaining(option).hasMessageNotContaining(KEY);
+    }
+    var quoting = ScriptedCommands.answering(_ -> ScriptedCommands.failure(1, "[errno 13] cannot parse: key = " + KEY));
+    var system = Client.of(quoting, Map.of(), state, InstantSource.system()).system();
+    assertThatThrownBy(system::inventory).isInstanceOf(Denied.class).hasMessageNotContaining(KEY);
+  }
+
+  @Test
+  void adviceNamesTheHostAndTheUser() throws StorageFailure {
+    var settings = CephSettings.of("ceph", Map.of("client", "me@mon1", "privileges", "sudo", "user", "lumeo"));
+
+    assertThat(new CephClient(settings.commands(), settings).typed("ceph", "status")).isEqualTo("ssh me@mon1 sudo ceph --id lumeo status");
+    assertThat(settings.commands().host()).isEqualTo("me@mon1");
+  }
+
+  @Test
+  void anAnswerThatIsNotUnderstoodIsNoEmptyCluster() throws StorageFailure {
+    var odd = Client.of(ScriptedCommands.answering(_ -> ScriptedCommands.success("{}")), Map.of(), state, InstantSource.system());
+    assertThatThrownBy(odd.system()::inventory).hasMessageContaining("not understood at '.fsid'");
+
+    var mistyped = Client.of(host, Map.of("pools", "rbd, vsm"), state, InstantSource.system());
+    assertThatThrownBy(mistyped.system()::inventory).hasMessageContaining("no pool 'vsm'");
+  }
+}

@@ -1,0 +1,414 @@
+package io.lumeo.ceph;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Commands;
+import io.lumeo.storage.ChangedExtent;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.RunDigest;
+import io.lumeo.testing.ScriptedCommands;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A host with Ceph's programs and a cluster of one pool, `rbd`, all in memory. [ChangesSuite] holds
+/// it to what the real one does.
+final class MemoryCeph implements Commands {
+  static final int BLOCK = 4096;
+  static final long OBJECT = 4 << 20;
+  static final String LONG_AGO = "Thu Jan  1 10:00:00 2015";
+
+  private static final Set<String> WITH_VALUE = Set.of("--conf", "--id", "--keyring", "--format", "--pool", "--namespace", "--image-id", "--size", "--image", "--sparse-size", "--device-type");
+
+  /// An image or a snapshot. Blocks are never changed, so equal references mean "not written since".
+  static final class Content {
+    final long id;
+    String name;
+    long sizeBytes;
+    TreeMap<Long, byte[]> blocks = new TreeMap<>();
+    final List<Content> snapshots = new ArrayList<>();
+    String namespace = "";
+    String parent = "";
+    boolean isProtected;
+    boolean inTrash;
+    boolean watched;
+
+    Content(long id, String name, long sizeBytes) {
+      this.id = id;
+      this.name = name;
+      this.sizeBytes = sizeBytes;
+    }
+  }
+
+  final List<Command> ran = new CopyOnWriteArrayList<>();
+  final Set<String> poolFlags = new TreeSet<>();
+  final Set<String> flags = new TreeSet<>();
+  final Map<String, Object> checks = new TreeMap<>();
+  final Map<String, Object> versions = new TreeMap<>(Map.of("ceph version 16.2.15 (618f4408) pacific (stable)", 5));
+
+  /// The types of the file systems on the images that are mapped. Each is `/dev/NAME` at `/mnt/NAME`.
+  final Map<String, String> mounted = new TreeMap<>();
+
+  final Map<String, TreeMap<String, String>> omaps = new TreeMap<>(Map.of("", new TreeMap<>()));
+  long quotaBytes;
+  int replicas = 3;
+
+  /// Sees each program before it runs.
+  volatile Consumer<List<String>> before = _ -> {};
+
+  private final List<Content> images = new ArrayList<>();
+  private long ids = 16;
+
+  /// How a program fails.
+  static final class Errno extends RuntimeException {
+    private static final long serialVersionUID = 1;
+    final int number;
+
+    Errno(int number) {
+      this.number = number;
+    }
+  }
+
+  @Override
+  public String host() {
+    return "memory";
+  }
+
+  @Override
+  public CommandResult run(Command command) {
+    ran.add(command);
+    try {
+      var input = command.input() == null ? ByteBuffer.allocate(0) : command.input().duplicate();
+      var answer = answer(command.arguments(), input);
+      if (answer instanceof byte[] bytes && command.streams().sink() != null) {
+        for (var rest = ByteBuffer.wrap(bytes); rest.hasRemaining(); ) {
+          command.streams().sink().write(rest);
+        }
+        return ScriptedCommands.success("");
+      }
+      return ScriptedCommands.success(
+          switch (answer) {
+            case byte[] bytes -> new String(bytes, StandardCharsets.ISO_8859_1);
+            case String text -> text;
+            default -> Json.text(answer);
+          });
+    } catch (Errno e) {
+      return ScriptedCommands.failure(e.number, "rbd: it failed: (%d) as errno says".formatted(e.number));
+    } catch (IOException _) {
+      return ScriptedCommands.failure(141, "");
+    }
+  }
+
+  private synchronized Object answer(List<String> line, ByteBuffer input) {
+    before.accept(line);
+    var words = new ArrayList<String>();
+    var options = new HashMap<String, String>();
+    for (var each = line.iterator(); each.hasNext(); ) {
+      var word = each.next();
+      if (word.startsWith("--")) {
+        var pair = word.split("=", 2);
+        options.put(pair[0], pair.length > 1 ? pair[1] : WITH_VALUE.contains(word) ? each.next() : "");
+      } else {
+        words.add(word);
+      }
+    }
+    return switch (words.removeFirst()) {
+      case "rbd" -> rbd(words, options, input);
+      case "rados" -> rados(words, Objects.requireNonNull(omaps.get(options.getOrDefault("--namespace", ""))));
+      case "ceph" -> ceph(words);
+      case "sh" -> script(line, input);
+      case "xargs" -> {
+        UTF_8.decode(input).toString().lines().forEach(spec -> answer(Stream.concat(line.stream().skip(3), Stream.of(spec)).toList(), input));
+        yield "";
+      }
+      case "findmnt" -> Map.of("filesystems", mounted.entrySet().stream()
+          .map(it -> Map.of("source", "/dev/" + it.getKey(), "target", "/mnt/" + it.getKey(), "fstype", it.getValue(), "size", 1000, "used", 400)).toList());
+      default -> "";
+    };
+  }
+
+  private Object script(List<String> line, ByteBuffer input) {
+    if (!line.get(2).equals(ImageParts.SUM)) {
+      return answer(line.subList(line.get(2).equals(CreationPlans.FROZEN) ? 5 : 6, line.size()), input);
+    }
+    var digest = new RunDigest();
+    for (var piece : UTF_8.decode(input).toString().lines().toList()) {
+      var fields = piece.split("[. ]", -1);
+      var image = byId(fields[1]);
+      long object = Long.parseLong(fields[2], 16) * OBJECT;
+      if (image.blocks.subMap(object, object + OBJECT).isEmpty()) {
+        digest.add(ByteBuffer.allocate(1));
+      }
+      digest.add(ByteBuffer.wrap(read(image, object + Long.parseLong(fields[3]), Integer.parseInt(fields[4]))));
+    }
+    return HexFormat.of().formatHex(digest.end()) + "  -\n";
+  }
+
+  private Object ceph(List<String> words) {
+    return switch (String.join(" ", words.subList(0, Math.min(2, words.size())))) {
+      case "osd dump" -> Map.of("fsid", "f", "epoch", ids, "flags", String.join(",", flags), "nearfull_ratio", 0.85, "full_ratio", 0.95,
+          "pools", List.of(Map.of("pool", 1, "pool_name", "rbd", "type", 1, "size", replicas, "min_size", replicas - 1, "quota_max_bytes", quotaBytes,
+              "quota_max_objects", 0, "flags_names", String.join(",", poolFlags), "application_metadata", Map.of("rbd", Map.of()))));
+      case "df" -> Map.of("pools", List.of(Map.of("id", 1, "stats", Map.of("stored", 1 << 20, "max_avail", 1L << 32))));
+      case "health detail" -> Map.of("checks", checks);
+      case "versions" -> Map.of("overall", versions);
+      case "osd pool" -> {
+        quotaBytes = Long.parseLong(words.getLast());
+        yield "";
+      }
+      default -> throw new AssertionError(words);
+    };
+  }
+
+  private static Object rados(List<String> words, TreeMap<String, String> omap) {
+    switch (words.getFirst()) {
+      case "setomapval" -> omap.put(words.get(2), words.get(3));
+      case "rmomapkey" -> omap.remove(words.get(2));
+      default -> require(!omap.isEmpty(), 2);
+    }
+    var dump = new StringBuilder();
+    omap.forEach((key, value) -> {
+      var bytes = value.getBytes(UTF_8);
+      dump.append(key).append("\nvalue (").append(bytes.length).append(" bytes) :\n");
+      for (int at = 0; at < bytes.length; at += 16) {
+        dump.append(HexFormat.of().toHexDigits(at)).append("  ").append(HexFormat.ofDelimiter(" ").formatHex(bytes, at, Math.min(at + 16, bytes.length))).append("  |.|\n");
+      }
+      dump.append(HexFormat.of().toHexDigits(bytes.length)).append("\n\n");
+    });
+    return dump.toString();
+  }
+
+  private Object rbd(List<String> words, Map<String, String> options, ByteBuffer input) {
+    var verb = words.removeFirst();
+    if (Set.of("snap", "trash", "namespace", "device").contains(verb)) {
+      verb += " " + words.removeFirst();
+    }
+    var spec = words.stream().filter(word -> !word.equals("-")).findFirst().orElse("");
+    return switch (verb) {
+      case "namespace ls" -> omaps.keySet().stream().skip(1).map(name -> Map.of("name", name)).toList();
+      case "device list" -> {
+        require(!options.containsKey("--device-type"), 22);
+        yield mounted.keySet().stream().map(name -> Map.of("pool", "rbd", "namespace", "", "name", name, "snap", "-", "device", "/dev/" + name)).toList();
+      }
+      case "ls" -> in(namespace(spec + "/"), false).flatMap(MemoryCeph::rows).toList();
+      case "trash ls" -> in(namespace(spec + "/"), true).map(it -> Map.of("id", id(it), "name", it.name)).toList();
+      case "du" -> Map.of("images", in(options.getOrDefault("--namespace", ""), false).flatMap(MemoryCeph::sizes).toList());
+      case "info" -> info(spec.isEmpty() ? byId(options.getOrDefault("--image-id", "")) : image(spec));
+      case "status" -> Map.of("watchers", image(spec).watched ? List.of(Map.of("address", "10.0.0.7:0/1")) : List.of());
+      case "snap ls" -> image(spec).snapshots.stream().map(it -> Map.of("id", it.id, "name", it.name, "timestamp", LONG_AGO)).toList();
+      case "diff" -> diff(spec, options).stream().map(it -> Map.of("offset", it.offset(), "length", it.lengthBytes(), "exists", "" + (it.kind() == ChangedExtent.Kind.WRITTEN))).toList();
+      case "export" -> read(find(spec), 0, (int) find(spec).sizeBytes);
+      case "export-diff" -> export(find(spec), diff(spec, options));
+      default -> {
+        change(verb, spec, words.getLast(), options, input);
+        yield "";
+      }
+    };
+  }
+
+  private void change(String verb, String spec, String target, Map<String, String> options, ByteBuffer input) {
+    long size = Long.parseLong(options.getOrDefault("--size", "0").replace("B", ""));
+    switch (verb) {
+      case "namespace create" -> omaps.put(namespace(spec + "/"), new TreeMap<>());
+      case "create" -> add(spec, size);
+      case "clone" -> {
+        var parent = find(spec);
+        var clone = add(target, parent.sizeBytes);
+        clone.blocks.putAll(parent.blocks);
+        clone.parent = spec;
+      }
+      case "snap create" -> {
+        var image = image(spec);
+        require(image.snapshots.stream().noneMatch(it -> it.name.equals(last(spec))), 17);
+        var snapshot = new Content(++ids, last(spec), image.sizeBytes);
+        snapshot.blocks.putAll(image.blocks);
+        image.snapshots.add(snapshot);
+      }
+      case "rename", "snap rename" -> {
+        var siblings = spec.contains("@") ? image(spec).snapshots.stream() : in(namespace(spec), false);
+        require(siblings.noneMatch(it -> it.name.equals(last(target))), 17);
+        find(spec).name = last(target);
+      }
+      case "snap rm" -> {
+        require(!find(spec).isProtected, 16);
+        image(spec).snapshots.remove(find(spec));
+      }
+      case "rm" -> {
+        require(image(spec).snapshots.isEmpty(), 39);
+        require(!image(spec).watched, 16);
+        images.remove(image(spec));
+      }
+      case "snap protect", "snap unprotect" -> find(spec).isProtected = verb.equals("snap protect");
+      case "snap rollback" -> {
+        image(spec).blocks = new TreeMap<>(find(spec).blocks);
+        image(spec).sizeBytes = find(spec).sizeBytes;
+      }
+      case "resize" -> {
+        require(size >= image(spec).sizeBytes || options.containsKey("--allow-shrink"), 22);
+        image(spec).sizeBytes = size;
+        image(spec).blocks.tailMap(size).clear();
+      }
+      case "sparsify" -> image(spec).blocks.values().removeIf(block -> Arrays.equals(block, new byte[BLOCK]));
+      case "import-diff" -> receive(image(spec), input.order(ByteOrder.LITTLE_ENDIAN));
+      case "trash mv" -> image(spec).inTrash = true;
+      case "trash rm" -> images.remove(byId(last(spec)));
+      case "trash restore" -> {
+        byId(last(spec)).inTrash = false;
+        byId(last(spec)).name = options.getOrDefault("--image", "");
+      }
+      default -> throw new AssertionError(verb);
+    }
+  }
+
+  // --- names
+
+  private static void require(boolean condition, int errno) {
+    if (!condition) {
+      throw new Errno(errno);
+    }
+  }
+
+  private static String namespace(String spec) {
+    var parts = spec.split("/", -1);
+    return parts.length == 3 ? parts[1] : "";
+  }
+
+  private static String last(String spec) {
+    return spec.replaceFirst(".*[/@]", "");
+  }
+
+  private static String id(Content image) {
+    return Long.toHexString(image.id);
+  }
+
+  private Stream<Content> in(String namespace, boolean trash) {
+    return images.stream().filter(it -> it.namespace.equals(namespace) && it.inTrash == trash);
+  }
+
+  synchronized Content image(String spec) {
+    var name = last(spec.replaceFirst("@.*", ""));
+    return in(namespace(spec), false).filter(it -> it.name.equals(name)).findFirst().orElseThrow(() -> new Errno(2));
+  }
+
+  private Content byId(String id) {
+    return images.stream().filter(it -> id(it).equals(id)).findFirst().orElseThrow(() -> new Errno(2));
+  }
+
+  private Content find(String spec) {
+    return spec.contains("@") ? image(spec).snapshots.stream().filter(it -> it.name.equals(last(spec))).findFirst().orElseThrow(() -> new Errno(2)) : image(spec);
+  }
+
+  private Content add(String spec, long sizeBytes) {
+    require(in(namespace(spec), false).noneMatch(it -> it.name.equals(last(spec))), 17);
+    var image = new Content(++ids, last(spec), sizeBytes);
+    image.namespace = namespace(spec);
+    images.add(image);
+    return image;
+  }
+
+  // --- answers
+
+  private static Stream<Map<String, Object>> rows(Content image) {
+    var head = new HashMap<String, Object>(Map.of("image", image.name, "id", id(image), "size", image.sizeBytes, "format", 2));
+    if (!image.parent.isEmpty()) {
+      head.put("parent", Map.of("pool", "rbd", "pool_namespace", namespace(image.parent), "image", last(image.parent.replaceFirst("@.*", "")), "snapshot", last(image.parent)));
+    }
+    if (image.watched) {
+      head.put("lock_type", "exclusive");
+    }
+    return Stream.concat(Stream.of(head), image.snapshots.stream()
+        .map(it -> Map.<String, Object>of("image", image.name, "snapshot", it.name, "snapshot_id", it.id, "size", it.sizeBytes, "protected", "" + it.isProtected)));
+  }
+
+  private static Stream<Map<String, Object>> sizes(Content image) {
+    var rows = new ArrayList<Map<String, Object>>();
+    var before = new TreeMap<Long, byte[]>();
+    for (var it : Stream.concat(image.snapshots.stream(), Stream.of(image)).toList()) {
+      long used = changes(before, it, OBJECT).stream().filter(change -> change.kind() == ChangedExtent.Kind.WRITTEN).mapToLong(ChangedExtent::lengthBytes).sum();
+      rows.add(it == image ? Map.of("id", id(image), "used_size", used) : Map.of("id", id(image), "snapshot_id", it.id, "used_size", used));
+      before = it.blocks;
+    }
+    return rows.stream();
+  }
+
+  private static Map<String, Object> info(Content image) {
+    return Map.of("id", id(image), "size", image.sizeBytes, "object_size", OBJECT, "block_name_prefix", "rbd_data." + id(image),
+        "features", List.of("layering"), "access_timestamp", LONG_AGO, "modify_timestamp", LONG_AGO);
+  }
+
+  // --- bytes
+
+  private List<ChangedExtent> diff(String spec, Map<String, String> options) {
+    var since = options.get("--from-snap");
+    var base = since == null ? new TreeMap<Long, byte[]>() : find(spec.replaceFirst("@.*", "") + "@" + since).blocks;
+    return changes(base, find(spec), options.containsKey("--whole-object") ? OBJECT : BLOCK);
+  }
+
+  private static List<ChangedExtent> changes(TreeMap<Long, byte[]> base, Content now, long unitBytes) {
+    return Stream.concat(base.keySet().stream(), now.blocks.keySet().stream())
+        .filter(at -> at < now.sizeBytes && base.get(at) != now.blocks.get(at))
+        .map(at -> at / unitBytes * unitBytes)
+        .distinct()
+        .sorted()
+        .map(at -> new ChangedExtent(at, Math.min(unitBytes, now.sizeBytes - at), now.blocks.subMap(at, at + unitBytes).isEmpty() ? ChangedExtent.Kind.EMPTIED : ChangedExtent.Kind.WRITTEN))
+        .toList();
+  }
+
+  private static byte[] read(Content content, long offset, int lengthBytes) {
+    var bytes = new byte[lengthBytes];
+    content.blocks.subMap(offset / BLOCK * BLOCK, offset + lengthBytes).forEach((at, block) -> {
+      long from = Math.max(at, offset);
+      System.arraycopy(block, (int) (from - at), bytes, (int) (from - offset), (int) (Math.min(at + BLOCK, offset + lengthBytes) - from));
+    });
+    return bytes;
+  }
+
+  private static byte[] export(Content content, List<ChangedExtent> changes) {
+    var out = ByteBuffer.allocate(64 + changes.size() * (17 + BLOCK)).order(ByteOrder.LITTLE_ENDIAN);
+    out.put(DiffStream.BANNER).put((byte) 't').putInt(1).put((byte) 'x').put((byte) 's').putLong(content.sizeBytes);
+    for (var change : changes) {
+      boolean written = change.kind() == ChangedExtent.Kind.WRITTEN;
+      out.put((byte) (written ? 'w' : 'z')).putLong(change.offset()).putLong(change.lengthBytes());
+      out.put(read(content, change.offset(), written ? (int) change.lengthBytes() : 0));
+    }
+    return Arrays.copyOf(out.put((byte) 'e').array(), out.position());
+  }
+
+  private static void receive(Content image, ByteBuffer diff) {
+    diff.position(DiffStream.BANNER.length);
+    for (byte tag = diff.get(); tag != 'e'; tag = diff.get()) {
+      long at = diff.getLong();
+      long end = at + diff.getLong();
+      require(end <= image.sizeBytes, 22);
+      while (at < end) {
+        long start = at / BLOCK * BLOCK;
+        int length = (int) (Math.min(end, start + BLOCK) - at);
+        var block = read(image, start, BLOCK);
+        (tag == 'w' ? diff : ByteBuffer.allocate(BLOCK)).get(block, (int) (at - start), length);
+        if (tag == 'z' && length == BLOCK) {
+          image.blocks.remove(start);
+        } else {
+          image.blocks.put(start, block);
+        }
+        at += length;
+      }
+    }
+  }
+}

@@ -1,0 +1,200 @@
+package io.lumeo.ceph;
+
+import static io.lumeo.ceph.Client.MIB;
+import static io.lumeo.ceph.Client.snapshotOf;
+import static io.lumeo.ceph.Client.tags;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.Commands;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.OutOfSpace;
+import io.lumeo.testing.CephRig;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.Tool;
+import io.lumeo.testing.Transcript;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+
+/// The suite on the installed Ceph, and what only a real one shows. With `-Drewrite=true` it records
+/// the answers for [RecordedCephTest].
+@Nightly
+class RealCephIT extends ChangesSuite {
+  /// Each look costs a second of a processor.
+  private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(3);
+
+  private CephRig rig;
+  private Path folder;
+
+  CephRig.Release release() {
+    return CephRig.Release.INSTALLED;
+  }
+
+  @Override
+  Client open(Path own) throws Exception {
+    folder = own;
+    rig = CephRig.start(own.resolve("c"), release());
+    return client(rig.commands(), CephRig.POOL);
+  }
+
+  private Client client(Commands host, String pool) throws StorageFailure {
+    var options = new HashMap<>(rig.options());
+    options.put("pools", pool);
+    return Client.of(host, options, folder.resolve("state"), InstantSource.system());
+  }
+
+  @Override
+  void createTenant() {
+    rig.rbd("namespace", "create", "rbd/tenant");
+  }
+
+  @AfterAll
+  void end() {
+    rig.close();
+  }
+
+  /// A host on which the programs of Ceph are changed before they run.
+  private Commands changing(UnaryOperator<List<String>> change) {
+    var real = rig.commands();
+    return ScriptedCommands.answering(it -> {
+      try {
+        return real.run(Records.with(it, "arguments", change.apply(it.arguments())));
+      } catch (CommandFailure | InterruptedException e) {
+        throw new AssertionError(e);
+      }
+    });
+  }
+
+  @Test
+  void whatOthersMadeIsUnderstood() throws Exception {
+    var pool = RecordedCephTest.POOL;
+    rig.createPool(pool);
+    rig.ceph("osd", "pool", "set-quota", pool, "max_bytes", 256 * MIB);
+    rig.ceph("osd", "pool", "set", pool, "min_size", 1);
+    rig.rbd("namespace", "create", pool + "/tenant");
+    rig.rbd("create", "--size", "16M", pool + "/golden");
+    var ceph = client(rig.commands(), pool);
+    ceph.write(pool + "/golden", 0, 8192, 1);
+    rig.rbd("snap", "create", pool + "/golden@base");
+    rig.rbd("snap", "protect", pool + "/golden@base");
+    ceph.write(pool + "/golden", 8 * MIB, 4096, 2);
+    rig.rbd("clone", "--rbd-default-clone-format=2", pool + "/golden@base", pool + "/tenant/vm");
+    rig.rbd("create", "--size", "1M", pool + "/old");
+    rig.rbd("trash", "mv", pool + "/old");
+    ceph.apply(new Change.CreateVolume(ceph.pool(pool), "ours", MIB, tags("a".repeat(100))));
+    rig.ceph("osd", "set", "noout");
+    var identity = new ArrayList<String>();
+    CephSettings.of("ceph", rig.options()).identity().forEach((option, value) -> identity.addAll(List.of("--" + option, value)));
+    var transcript = new Transcript();
+
+    RecordedCephTest.expectTheExample(transcript.recording(changing(line -> Stream.concat(line.stream(), identity.stream()).toList())), folder);
+
+    rig.ceph("osd", "unset", "noout");
+    if (Boolean.getBoolean("rewrite")) {
+      var file = RecordedCephTest.fileOf(rig.rbd("--version").replaceAll("(?s)ceph version (\\d+).*", "$1"));
+      Files.createDirectories(file.getParent());
+      transcript.write(file);
+    }
+  }
+
+  private static void awaitPool(Client ceph, Health.State state) {
+    await().pollInterval(BETWEEN_LOOKS).until(() -> ceph.system().outline().pools().getFirst().health().state() == state);
+  }
+
+  @Test
+  void withAnOsdKilledSnapshotsGoOnAndTheDoctorSaysWhichItIs() throws StorageFailure {
+    var image = ceph().create(pool(), "survivor");
+    ceph().write("rbd/survivor", 0, 4096, 6);
+    rig.daemons().osds().get(1).kill();
+    try {
+      awaitPool(ceph(), Health.State.DEGRADED);
+
+      assertThat(ceph().contentOf(ceph().snapshot(image, "meanwhile")).get(0)).isEqualTo((byte) 6);
+      assertThat(ceph().symptoms()).filteredOn(it -> it.object().equals("OSD_DOWN")).singleElement()
+          .satisfies(it -> assertThat(it.detail()).contains("1 osds down", "osd.1"));
+    } finally {
+      rig.daemons().restartOsd(1);
+    }
+    awaitPool(ceph(), Health.State.OK);
+  }
+
+  @Test
+  void aFullPoolIsSeenLetsGoOfSnapshotsAndGrows() throws StorageFailure {
+    rig.createPool("small");
+    var ceph = client(rig.commands(), "small");
+    var pool = ceph.pool("small");
+    var image = ceph.create(pool, "glutton");
+    ceph.write("small/glutton", 0, (int) (8 * MIB), 1);
+    var snapshot = ceph.snapshot(image, "fat");
+    rig.ceph("osd", "pool", "set-quota", "small", "max_bytes", 4 * MIB);
+    awaitPool(ceph, Health.State.OUT_OF_SPACE);
+
+    assertThatThrownBy(() -> ceph.snapshot(image, "more")).isInstanceOf(OutOfSpace.class);
+    assertThat(ceph.volume(image).data()).isNotNull();
+    ceph.apply(new Change.Delete(snapshot));
+    ceph.apply(new Change.ExtendPoolData(pool, 64 * MIB));
+
+    awaitPool(ceph, Health.State.OK);
+    ceph.snapshot(image, "more");
+  }
+
+  /// No kernel of the tests has an RBD client. A loop device over `rbd-fuse` stands in for it, and
+  /// hears of a new size when the driver begins to wait for that.
+  @Test
+  void aMountedFileSystemIsFrozenThawedAndGrown() throws Exception {
+    var image = ceph().create(pool(), "mounted");
+    var other = ceph().create(pool(), "beside");
+    var images = Files.createDirectory(folder.resolve("images"));
+    var mountPoint = Files.createDirectory(folder.resolve("mount point"));
+    var file = images.resolve("mounted");
+    try (var _ = Tool.named("rbd-fuse").start("-f", "-c", rig.daemons().configuration(), "-p", "rbd", "-r", "mounted", "-o", "attr_timeout=0", images).await(() -> Files.exists(file))) {
+      var device = Tool.named("losetup").run("--find", "--show", file).expectSuccess().stdout().strip();
+      try {
+        Tool.named("mkfs.ext4").run("-q", "-b", 1024, device).expectSuccess();
+        Tool.named("mount").run(device, mountPoint).expectSuccess();
+        var ceph = client(changing(line -> asIfMapped(line, device)), CephRig.POOL);
+        Files.writeString(mountPoint.resolve("unsynced"), "only a freeze writes this out");
+
+        ceph.apply(new Change.CreateSnapshots(List.of(snapshotOf(other, "beside-1"), snapshotOf(image, "mounted-1"))));
+        assertThat(Tool.named("fsfreeze").run("--unfreeze", mountPoint).exit()).as("it is thawed already").isEqualTo(1);
+        assertThat(US_ASCII.decode(ceph.content("rbd/mounted@mounted-1")).toString().contains("only a freeze")).isTrue();
+
+        ceph.apply(new Change.ExtendVolume(image, 64 * MIB, Change.WithFileSystem.GROW));
+        var grown = Objects.requireNonNull(ceph.volume(image).fileSystem());
+        assertThat(Objects.requireNonNull(grown.usage()).sizeBytes()).isGreaterThan(48 * MIB);
+      } finally {
+        Tool.named("umount").run(mountPoint);
+        Tool.named("losetup").run("--detach", device);
+        Tool.named("umount").run("--lazy", images);
+      }
+    }
+  }
+
+  private static List<String> asIfMapped(List<String> line, String device) {
+    if (line.contains(SizePlans.WHEN_GROWN)) {
+      return Stream.concat(Stream.of("sh", "-c", "losetup --set-capacity \"$0\" && exec \"$@\"", device), line.stream()).toList();
+    }
+    return line.contains("device") && !line.contains("nbd")
+        ? List.of("echo", Json.text(List.of(Map.of("pool", "rbd", "namespace", "", "name", "mounted", "snap", "-", "device", device))))
+        : line;
+  }
+}
