@@ -9,7 +9,6 @@ import json
 import signal
 import sys
 import time
-import uuid
 
 import rados
 import rbd
@@ -17,13 +16,6 @@ import rbd
 POOL = "rbd"
 GROUPS = 32
 PATIENCE_SECONDS = 240
-
-
-def add_osds(count):
-    for _ in range(int(count)):
-        osd = str(uuid.uuid4())
-        monitor("osd new", uuid=osd)
-        print(osd)
 
 
 def create_pool(osds):
@@ -106,7 +98,7 @@ def timed(action):
     print(time.monotonic_ns() - began)
 
 
-VERBS = [add_osds, create_pool, create, delete, snapshot, clone, leader, fullest, replace]
+VERBS = [create_pool, create, delete, snapshot, clone, leader, fullest, replace]
 
 signal.alarm(PATIENCE_SECONDS)
 with rados.Rados(conffile=sys.argv[1]) as cluster:

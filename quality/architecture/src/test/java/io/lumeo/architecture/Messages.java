@@ -27,7 +27,7 @@ final class Messages {
   /// The packages and classes whose texts can reach the console.
   private static final Pattern SPEAKS =
       Pattern.compile(
-          "io/lumeo/(accounts|agent|alerts|audit|commands|configuration|copies|forecasts|lvm|oidc"
+          "io/lumeo/(accounts|agent|alerts|audit|ceph|commands|configuration|copies|forecasts|lvm|oidc"
               + "|http|policies|pools|reports|rest|state|storage|block/(FileDevice|Descriptor)"
               + "|cluster/(driver|master|metadata)"
               + "|thin/(Volumes?|VolumeRules|Pool|PoolFiles|PoolState|Catalogue)\\b"

@@ -64,6 +64,7 @@ class EveryCommandInTheDocsIT {
           .map(EveryCommandInTheDocsIT::read)
           .filter(document -> !document.file().endsWith(S3InTheManualIT.PAGE))
           .filter(document -> !document.file().endsWith(S3InTheManualIT.PAGE_OF_COPIES))
+          .filter(document -> !document.file().endsWith(CephInTheManualIT.PAGE))
           .filter(document -> !document.steps().isEmpty())
           .filter(
               document -> ClusterCarePagesIT.PAGES.stream().noneMatch(document.file()::endsWith))

@@ -53,9 +53,20 @@ record PageRunner(Path scratch) {
       """;
 
   void run(Document document) throws IOException, InterruptedException {
+    run(document, "", List.of("--net"));
+  }
+
+  /// The same in the network of this process, for a page about servers that the test has started.
+  ///
+  /// @param setUp commands to run before the page
+  void runBesideServers(Document document, String setUp) throws IOException, InterruptedException {
+    run(document, setUp + "\n", List.of());
+  }
+
+  private void run(Document document, String setUp, List<String> namespaces) throws IOException, InterruptedException {
     var folder = Files.createTempDirectory(scratch, "page");
     var errors = folder.resolveSibling(folder.getFileName() + ".err").toFile();
-    var output = runScript(folder, PRELUDE + document.script(), errors);
+    var output = runScript(folder, PRELUDE + setUp + document.script(), errors, namespaces);
     var process = output.process();
     if (process.exitValue() != 0) {
       fail(
@@ -87,13 +98,15 @@ record PageRunner(Path scratch) {
 
   private record Output(Process process, String text) {}
 
-  private Output runScript(Path folder, String text, File errors)
+  private Output runScript(Path folder, String text, File errors, List<String> namespaces)
       throws IOException, InterruptedException {
     var script = folder.resolveSibling(folder.getFileName() + ".sh");
     Files.writeString(script, text);
     var line =
         new ArrayList<>(List.of("timeout", "--kill-after=10", Timeouts.LONG_JOB.toSeconds() + "s"));
-    line.addAll(OwnMounts.with("--net", "--pid", "--fork", "--kill-child", "--mount-proc"));
+    var options = new ArrayList<>(List.of("--pid", "--fork", "--kill-child", "--mount-proc"));
+    options.addAll(namespaces);
+    line.addAll(OwnMounts.with(options.toArray(String[]::new)));
     line.addAll(List.of("bash", script.toString()));
     var builder = new ProcessBuilder(line).directory(folder.toFile()).redirectError(errors);
     builder
