@@ -843,6 +843,76 @@ groups:
           summary: "Something slows a cluster down: {{ $labels.object }} on {{ $labels.host }}"
           description: "A write takes as long as its slowest replica."
           next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: DiskNearlyFull
+        expr: "lumeo_trouble{code=\"disk-nearly-full\"} >= 1"
+        for: 120s
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A disk of a cluster is nearly full: {{ $labels.object }} on {{ $labels.host }}"
+          description: "When one disk is full, writes to every pool on it wait, however much room the others have."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: TooFewReplicas
+        expr: "lumeo_trouble{code=\"too-few-replicas\"} >= 1"
+        for: 120s
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A pool keeps too few replicas: {{ $labels.object }} on {{ $labels.host }}"
+          description: "With two, or with writes to one, a single failure during a repair loses data."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: FlagLeftSet
+        expr: "lumeo_trouble{code=\"flag-left-set\"} >= 1"
+        for: 120s
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A flag for maintenance is set: {{ $labels.object }} on {{ $labels.host }}"
+          description: "While it is set, the cluster does not mend, check or serve as it otherwise would."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: ClocksDiffer
+        expr: "lumeo_trouble{code=\"clocks-differ\"} >= 1"
+        for: 120s
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "The clocks of a cluster differ: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Its nodes may lose their majority, and refuse the tickets of clients."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: VersionsMixed
+        expr: "lumeo_trouble{code=\"versions-mixed\"} >= 1"
+        for: 120s
+        labels:
+          severity: info
+          threshold: "1"
+        annotations:
+          summary: "The nodes of a cluster run several versions: {{ $labels.object }} on {{ $labels.host }}"
+          description: "That is meant only for the hours of an upgrade."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: SnapshotsHoldSpace
+        expr: "lumeo_trouble{code=\"snapshots-hold-space\"} >= 1"
+        for: 120s
+        labels:
+          severity: info
+          threshold: "1"
+        annotations:
+          summary: "The snapshots of a volume hold much of its pool: {{ $labels.object }} on {{ $labels.host }}"
+          description: "They keep every block that it has changed since they were taken."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: VolumeUnused
+        expr: "lumeo_trouble{code=\"volume-unused\"} >= 1"
+        for: 120s
+        labels:
+          severity: info
+          threshold: "1"
+        annotations:
+          summary: "Nobody has used a volume for months: {{ $labels.object }} on {{ $labels.host }}"
+          description: "It takes space, and may have been forgotten."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
       - alert: SnapshotStoreFullSoon
         expr: "lumeo_snapshot_cow_time_to_full_seconds{quantile=\"0.1\"} < 86400"
         for: 300s
