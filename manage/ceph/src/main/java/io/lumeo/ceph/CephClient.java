@@ -61,7 +61,7 @@ record CephClient(Commands commands, CephSettings settings) {
   }
 
   /// A command as a person is to type it.
-  String typed(String program, String arguments) {
+  String typed(String program, String... arguments) {
     var line = new ArrayList<String>();
     if (!settings.client().isEmpty()) {
       line.addAll(List.of("ssh", settings.client()));
@@ -71,7 +71,8 @@ record CephClient(Commands commands, CephSettings settings) {
     }
     line.add(program);
     settings.identity().forEach((option, value) -> line.addAll(List.of("--" + option, value)));
-    return Command.of(line) + " " + arguments;
+    line.addAll(List.of(arguments));
+    return Command.of(line).toString();
   }
 
   /// The command that asks for an answer in JSON.

@@ -16,15 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Plans that make something: images, snapshots, clones, and copies from other systems.
 record CreationPlans(Drafting draft, Witness witness) {
-  /// Runs its arguments while the file system of the first is frozen. It thaws that however they
-  /// end, and also if Lumeo is killed or the connection is lost; but not if somebody else froze it.
-  static final String FROZEN =
-      """
-      m=$1; shift; trap 'exit 1' HUP INT PIPE TERM; trap 'fsfreeze --unfreeze "$m"' EXIT; \
-      if ! e=$(fsfreeze --freeze "$m" 2>&1); then trap - EXIT; \
-      case $e in *busy) ;; *) echo "$e" >&2; exit 1;; esac; fi; "$@"\
-      """;
-
   void volume(Change.CreateVolume change) throws StorageFailure {
     if (change.keyFile() != null
         || change.externalOrigin() != null
@@ -103,7 +94,7 @@ record CreationPlans(Drafting draft, Witness witness) {
       var mountPoint = witness.mountPoint(one.image());
       if (mountPoint.isPresent()) {
         frozen.add(one.path());
-        line.addAll(List.of("sh", "-c", FROZEN, "frozen", mountPoint.get()));
+        line.addAll(Scripts.frozen(mountPoint.get()));
         draft.note("the file system at %s is frozen meanwhile", mountPoint.get());
       } else if (witness.user(one.image()).isPresent()) {
         others.addLast(one.path());

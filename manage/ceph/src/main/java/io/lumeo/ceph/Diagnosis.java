@@ -60,24 +60,24 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
   private void check(Figures.Check check) {
     switch (check.code()) {
       case "OSD_NEARFULL", "OSD_BACKFILLFULL", "OSD_FULL" ->
-          add(Trouble.DISK_NEARLY_FULL, check, "osd df", run("Add an OSD, or move data off the fullest: %s", "osd reweight-by-utilization"));
+          add(Trouble.DISK_NEARLY_FULL, check, look("osd", "df"), run("Add an OSD, or move data off the fullest: %s", "osd", "reweight-by-utilization"));
       case "OSD_DOWN", "OSD_HOST_DOWN" ->
-          add(Trouble.NODE_DOWN, check, "osd tree down", run("Start it again; if it is gone for good, have its data made again: %s", "osd out ID"));
-      case "MON_DOWN", "MGR_DOWN" -> add(Trouble.NODE_DOWN, check, "status", Advice.manual("Start it again on its host."));
+          add(Trouble.NODE_DOWN, check, look("osd", "tree", "down"), run("Start it again; if it is gone for good, have its data made again: %s", "osd", "out", "ID"));
+      case "MON_DOWN", "MGR_DOWN" -> add(Trouble.NODE_DOWN, check, look("status"), Advice.manual("Start it again on its host."));
       case "PG_AVAILABILITY", "OBJECT_UNFOUND" ->
-          add(Trouble.DATA_UNAVAILABLE, check, "pg dump_stuck inactive", Advice.manual("Start the OSDs that are down; do not remove them or wipe their disks."));
-      case "PG_BACKFILL_FULL", "PG_RECOVERY_FULL" -> add(Trouble.REPLICAS_MISSING, check, "osd df", Advice.manual("Add an OSD to the cluster."));
+          add(Trouble.DATA_UNAVAILABLE, check, look("pg", "dump_stuck", "inactive"), Advice.manual("Start the OSDs that are down; do not remove them or wipe their disks."));
+      case "PG_BACKFILL_FULL", "PG_RECOVERY_FULL" -> add(Trouble.REPLICAS_MISSING, check, look("osd", "df"), Advice.manual("Add an OSD to the cluster."));
       case "PG_DAMAGED", "OSD_SCRUB_ERRORS" ->
-          add(Trouble.REPLICA_DAMAGED, check, "health detail", run("Have each damaged placement group mended: %s", "pg repair ID"));
-      case "SLOW_OPS" -> add(Trouble.CLUSTER_SLOW, check, "osd perf", Advice.manual("Look at the disk and the network of the slowest OSD."));
-      case "MON_CLOCK_SKEW" -> add(Trouble.CLOCKS_DIFFER, check, "time-sync-status", Advice.manual("Have the hosts of all monitors take their time from the same servers."));
-      case "OSD_FLAGS" -> add(Trouble.FLAG_LEFT_SET, check, "health detail", run("When the work is over: %s", "osd unset-group FLAG NAME"));
-      default -> symptoms.add(Trouble.TOOL_WARNING, check.code(), words(check), List.of(look("health detail")));
+          add(Trouble.REPLICA_DAMAGED, check, look("health", "detail"), run("Have each damaged placement group mended: %s", "pg", "repair", "ID"));
+      case "SLOW_OPS" -> add(Trouble.CLUSTER_SLOW, check, look("osd", "perf"), Advice.manual("Look at the disk and the network of the slowest OSD."));
+      case "MON_CLOCK_SKEW" -> add(Trouble.CLOCKS_DIFFER, check, look("time-sync-status"), Advice.manual("Have the hosts of all monitors take their time from the same servers."));
+      case "OSD_FLAGS" -> add(Trouble.FLAG_LEFT_SET, check, look("health", "detail"), run("When the work is over: %s", "osd", "unset-group", "FLAG", "NAME"));
+      default -> symptoms.add(Trouble.TOOL_WARNING, check.code(), words(check), List.of(look("health", "detail")));
     }
   }
 
-  private void add(Trouble trouble, Figures.Check check, String query, Advice remedy) {
-    symptoms.add(trouble, check.code(), words(check), List.of(look(query), remedy));
+  private void add(Trouble trouble, Figures.Check check, Advice query, Advice remedy) {
+    symptoms.add(trouble, check.code(), words(check), List.of(query, remedy));
   }
 
   private static String words(Figures.Check check) {
@@ -86,12 +86,12 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
         .collect(Collectors.joining("; "));
   }
 
-  private Advice look(String query) {
+  private Advice look(String... query) {
     return Advice.look(client.typed("ceph", query));
   }
 
   @SuppressWarnings("AnnotateFormatMethod")
-  private Advice run(String sentence, String command) {
+  private Advice run(String sentence, String... command) {
     return Advice.manual(sentence.formatted(client.typed("ceph", command)));
   }
 
@@ -100,7 +100,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
         .filter(PASSING_FLAGS::contains)
         .map(flag -> flag.startsWith("pause") ? "pause" : flag)
         .distinct()
-        .forEach(flag -> symptoms.add(Trouble.FLAG_LEFT_SET, flag, "the flag %s is set".formatted(flag), List.of(run("When the work is over: %s", "osd unset " + flag))));
+        .forEach(flag -> symptoms.add(Trouble.FLAG_LEFT_SET, flag, "the flag %s is set".formatted(flag), List.of(run("When the work is over: %s", "osd", "unset", flag))));
   }
 
   private void versions(Answer daemons) throws StorageFailure {
@@ -115,13 +115,12 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
   }
 
   private void replicas(OsdMap.RadosPool own, Pool pool) {
-    var set = "osd pool set " + Words.quoted(own.name());
     var advice = new ArrayList<Advice>();
     if (own.replicas() < SAFE_REPLICAS) {
-      advice.add(run("If the OSDs have the room: %s", set + " size " + SAFE_REPLICAS));
+      advice.add(run("If the OSDs have the room: %s", "osd", "pool", "set", own.name(), "size", "" + SAFE_REPLICAS));
     }
     if (own.fewestReplicas() < 2) {
-      advice.add(run("Have it wait for a second replica: %s", set + " min_size 2"));
+      advice.add(run("Have it wait for a second replica: %s", "osd", "pool", "set", own.name(), "min_size", "2"));
     }
     if (!advice.isEmpty()) {
       symptoms.add(Trouble.TOO_FEW_REPLICAS, pool, "%s keeps %d replicas, and takes writes with %d".formatted(own.name(), own.replicas(), own.fewestReplicas()), advice);
@@ -144,7 +143,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
         var volume = advisor.inventory().volume(image.uuid()).orElseThrow();
         symptoms.add(Trouble.SNAPSHOTS_HOLD_SPACE, volume,
             "the %d snapshots of %s hold up to %s that it no longer needs".formatted(image.image().snapshots().size(), advisor.inventory().nameOf(volume), Words.bytes(held)),
-            List.of(Advice.look(client.typed("rbd", "du " + Words.quoted(listing.namespace().spec(image.path())))), Advice.manual("Delete the oldest, or let a policy keep fewer.")));
+            List.of(Advice.look(client.typed("rbd", "du", listing.namespace().spec(image.path()))), Advice.manual("Delete the oldest, or let a policy keep fewer.")));
       }
     }
   }
@@ -156,7 +155,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
         var name = advisor.inventory().nameOf(volume);
         symptoms.add(Trouble.VOLUME_UNUSED, volume,
             "nobody has %s open, and it was last read or written %d days ago".formatted(name, Duration.between(since, look.takenAt()).toDays()),
-            List.of(Advice.look(client.typed("rbd", "info " + Words.quoted(name))), Advice.manual("Ask its owner; the kernel's client leaves no times, so it may have been used since.")));
+            List.of(Advice.look(client.typed("rbd", "info", name)), Advice.manual("Ask its owner; the kernel's client leaves no times, so it may have been used since.")));
       }
     }
   }

@@ -61,7 +61,7 @@ final class DiffStream implements AutoCloseable {
             return client.expectSuccess(command.to(sink));
           }
         });
-    Thread.ofPlatform().daemon().name("rbd export-diff").start(export);
+    Thread.ofPlatform().daemon().name("export-diff").start(export);
     try {
       if (!Arrays.equals(in.readNBytes(BANNER.length), BANNER)) {
         throw new EOFException("it is no diff");

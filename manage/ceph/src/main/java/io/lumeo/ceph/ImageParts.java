@@ -24,18 +24,6 @@ final class ImageParts implements VolumeParts {
   /// So much is gathered for one import.
   private static final int IMPORT_BYTES = 32 << 20;
 
-  /// Prints the sum of `$1` zeroes, the pieces of objects that its input names, and `$2` zeroes.
-  /// The other arguments are `rados`. An object that cannot be fetched spoils the sum.
-  static final String SUM =
-      """
-      before=$1; behind=$2; shift 2; t=$(mktemp) || exit; trap 'rm -f "$t"' EXIT; \
-      { head -c "$before" /dev/zero; while read -r object at length; do \
-      [ "$object" = "${last-}" ] || { : >"$t"; "$@" get "$object" "$t" </dev/null || echo; last=$object; }; \
-      truncate --size=">$((at + length))" "$t"; \
-      dd if="$t" bs=1M iflag=skip_bytes,count_bytes skip="$at" count="$length" status=none; \
-      done; head -c "$behind" /dev/zero; } | sha256sum\
-      """;
-
   private final CephClient client;
   private final Exports exports;
   private final Item item;
@@ -194,8 +182,7 @@ final class ImageParts implements VolumeParts {
     }
     var line =
         new ArrayList<>(
-            List.of(
-                "sh", "-c", SUM, "sum", "" + RunDigest.BEFORE_BYTES, "" + RunDigest.BEHIND_BYTES));
+            Scripts.sum());
     line.addAll(
         client.rados(
             info.at("data_pool").textOr(item.namespace().pool().name()), item.namespace().name()));

@@ -12,7 +12,6 @@ import io.lumeo.storage.SnapshotNames;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.Words;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -96,9 +95,9 @@ record Look(
         new PoolRemedies(
             Map.of(),
             "Ceph checks and mends itself; its health says what it waits for.",
-            client.typed("ceph", "health detail"),
+            client.typed("ceph", "health", "detail"),
             pool.quotaBytes() == 0 ? "Add an OSD to the cluster."
- : "Add an OSD, or raise the quota: %s".formatted(client.typed("ceph", "osd pool set-quota " + Words.quoted(pool.name()) + " max_bytes SIZE")));
+ : "Add an OSD, or raise the quota: %s".formatted(client.typed("ceph", "osd", "pool", "set-quota", pool.name(), "max_bytes", "SIZE")));
     var can = EnumSet.of(Capability.THIN_SNAPSHOT);
     if (pool.quotaBytes() > 0 && namespace.name().isEmpty()) {
       can.add(Capability.EXTEND_DATA);

@@ -10,14 +10,6 @@ import java.util.List;
 
 /// Plans that change how large an image, its file system or its pool is, or what it takes.
 record SizePlans(Drafting draft, Witness witness) {
-  /// Runs its other arguments once the device `$1` has `$2` bytes: the kernel hears of a new size a
-  /// moment after `rbd` has set it.
-  static final String WHEN_GROWN =
-      """
-      d=$1; s=$2; shift 2; n=0; until [ "$(blockdev --getsize64 "$d")" -ge "$s" ]; do \
-      [ $((n += 1)) -le 150 ] || { echo "$d has not grown" >&2; exit 1; }; sleep 0.2; done; exec "$@"\
-      """;
-
   void extend(Change.ExtendVolume change) throws StorageFailure {
     var volume = draft.writable(change.volume());
     var from = Words.bytes(volume.sizeBytes());
@@ -68,13 +60,7 @@ record SizePlans(Drafting draft, Witness witness) {
     }
     var line =
         new ArrayList<>(
-            List.of(
-                "sh",
-                "-c",
-                WHEN_GROWN,
-                "grown",
-                witness.mapping(volume).orElseThrow().device(),
-                Long.toString(sizeBytes)));
+            Scripts.grown(witness.mapping(volume).orElseThrow().device(), sizeBytes));
     line.addAll(growth);
     draft.step(
         "grow the file system of '%s'".formatted(volume.name()),

@@ -206,7 +206,7 @@ class CephPlansTest {
     host.mounted.put("local", "ext4");
     writeAfterEachSnapshot("rbd/db");
 
-    assertThat(ceph.system().plan(change).steps().getFirst().arguments()).containsSequence(CreationPlans.FROZEN, "frozen", "/mnt/local");
+    assertThat(ceph.system().plan(change).steps().getFirst().arguments()).containsSequence(Scripts.frozen("/mnt/local"));
     assertThat(ceph.apply(change).result()).isEqualTo(Outcome.Result.DONE);
   }
 

@@ -26,7 +26,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// A host with Ceph's programs and a cluster of one pool, `rbd`, all in memory. [ChangesSuite] holds
 /// it to what the real one does.
@@ -145,8 +144,8 @@ final class MemoryCeph implements Commands {
   }
 
   private Object script(List<String> line, ByteBuffer input) {
-    if (!line.get(2).equals(ImageParts.SUM)) {
-      return answer(line.subList(line.get(2).equals(CreationPlans.FROZEN) ? 5 : 6, line.size()), input);
+    if (!line.get(3).equals("sum")) {
+      return answer(line.subList(line.get(3).equals("frozen") ? 5 : 6, line.size()), input);
     }
     var digest = new RunDigest();
     for (var piece : UTF_8.decode(input).toString().lines().toList()) {

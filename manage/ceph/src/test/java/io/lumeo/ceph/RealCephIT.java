@@ -190,7 +190,7 @@ class RealCephIT extends ChangesSuite {
   }
 
   private static List<String> asIfMapped(List<String> line, String device) {
-    if (line.contains(SizePlans.WHEN_GROWN)) {
+    if (line.contains("grown")) {
       return Stream.concat(Stream.of("sh", "-c", "losetup --set-capacity \"$0\" && exec \"$@\"", device), line.stream()).toList();
     }
     return line.contains("device") && !line.contains("nbd")

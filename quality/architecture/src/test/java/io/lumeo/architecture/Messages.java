@@ -38,7 +38,7 @@ final class Messages {
       Pattern.compile(
           ".*/(Metric\\w*|OpenApi|PrometheusRules|AutoscalerImport|helper/\\w+|RollingUpgrade"
               + "|metadata/(File(Changes|Image|Invariants|Paths)|SegmentChanges)"
-              + "|master/File(Collector|Service)"
+              + "|master/File(Collector|Service)|ceph/Scripts"
               + "|metadata/(Invariants|StateImage|\\w*Codec|Decoder|Encoder|Frames))\\b.*");
 
   /// Calls whose texts are for logs, programmers and reference documents.

@@ -131,7 +131,7 @@ public final class ConfiguredHosts {
         return new HostSettings(host.name(), as(wanted, remote));
       }
     }
-    return HostSettings.onThisHost(wanted)
+    return HostSettings.onThisHost().stream().filter(host -> host.name().equals(wanted)).findFirst()
         .orElse(new HostSettings(systemName(wanted), new RemoteLvm(wanted, Command.DEFAULT_DEADLINE)));
   }
 

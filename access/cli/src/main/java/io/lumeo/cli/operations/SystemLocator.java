@@ -120,6 +120,10 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
       throw new StorageException.Denied(untrusted.get());
     }
     if (!environment.connections().hasLocalLvm() && usualConfiguration().isEmpty()) {
+      var provided = HostSettings.onThisHost();
+      if (provided.size() == 1) {
+        return host("", provided.getFirst().name());
+      }
       throw new StorageException.NotFound(
           "there is no pool in this folder, and this host has no LVM; make a pool with 'lumeo up', or name its folder with --dir");
     }

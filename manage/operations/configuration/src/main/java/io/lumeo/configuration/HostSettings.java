@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
@@ -16,13 +17,13 @@ import java.util.TreeMap;
 public record HostSettings(String name, Location location) {
   static final Shape<HostSettings> SHAPE = kinds();
 
-  /// The system of a provided kind that [this host is set up for][StorageDriver#isOnThisHost].
-  public static Optional<HostSettings> onThisHost(String kind) {
+  /// The systems of provided kinds that [this host is set up for][StorageDriver#isOnThisHost].
+  public static List<HostSettings> onThisHost() {
     return ServiceLoader.load(StorageDriver.class).stream()
         .map(ServiceLoader.Provider::get)
-        .filter(driver -> driver.kind().equals(kind) && driver.isOnThisHost())
-        .findFirst()
-        .map(driver -> new HostSettings(kind, new Provided(driver, Map.of())));
+        .filter(StorageDriver::isOnThisHost)
+        .map(driver -> new HostSettings(driver.kind(), new Provided(driver, Map.of())))
+        .toList();
   }
 
   /// What it is and how it is reached.
