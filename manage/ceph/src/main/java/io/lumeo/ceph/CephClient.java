@@ -100,7 +100,11 @@ record CephClient(Commands commands, CephSettings settings) {
 
   /// Its output; another status than 0, or more output than allowed, is a failure.
   String expectSuccess(Command command) throws StorageFailure {
-    var result = run(command);
+    return output(command, run(command));
+  }
+
+  /// The same of one that has run.
+  String output(Command command, CommandResult result) throws StorageFailure {
     if (!result.succeeded()) {
       throw failed(command, result);
     }

@@ -11,7 +11,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 
 /// Asks a cluster what it has. A look costs a few processes for each namespace, however many images
 /// that holds. What Ceph says only of one image at a time never changes, and is asked once. Safe
@@ -19,6 +21,13 @@ import java.util.concurrent.ConcurrentHashMap;
 final class CephReader {
   /// `rbd` opens every image that it lists.
   private static final Duration LISTING = Duration.ofMinutes(10);
+
+  /// `rbd ls --long` says so of an image, goes on, and may end with 0. Mostly something was removed
+  /// meanwhile, and the next attempt is whole.
+  private static final Pattern SKIPPED =
+      Pattern.compile("rbd: error (?:opening|processing image) +(.+?): \\(");
+
+  private static final int LISTINGS = 3;
 
   private final CephClient client;
 
@@ -55,7 +64,9 @@ final class CephReader {
     }
     var found = new ArrayList<Namespace>();
     for (var pool : map.pools()) {
-      if (wanted.isEmpty() ? pool.holdsImages() : wanted.contains(pool.name())) {
+      // rbd would take any other name for an option, or for another spec.
+      boolean isAddressable = pool.name().matches("[^-/@][^/@]*");
+      if (isAddressable && (wanted.isEmpty() ? pool.holdsImages() : wanted.contains(pool.name()))) {
         found.add(new Namespace(map.fsid(), pool, ""));
         for (var row : client.ask(client.rbd("namespace", "ls", pool.name())).each()) {
           found.add(new Namespace(map.fsid(), pool, row.at("name").text()));
@@ -66,15 +77,42 @@ final class CephReader {
   }
 
   Listing list(Namespace namespace) throws StorageFailure {
-    var images = CephClient.query(client.rbd("ls", "--long", namespace.spec())).within(LISTING);
+    var images = large(CephClient.query(client.rbd("ls", "--long", namespace.spec())));
     var trash = CephClient.query(client.rbd("trash", "ls", namespace.spec()));
     var labels =
-        Command.of(
-            client.rados(namespace.pool().name(), namespace.name(), "listomapvals", Label.OBJECT));
+        large(
+            Command.of(
+                client.rados(
+                    namespace.pool().name(), namespace.name(), "listomapvals", Label.OBJECT)));
     var host = client.ahead(List.of(images, trash, labels));
-    var all = new ArrayList<>(Image.of(host.ask(images)));
+    var listed = host.run(images);
+    for (int attempt = 1;
+        attempt < LISTINGS && SKIPPED.matcher(listed.stderr()).find();
+        attempt++) {
+      listed = client.run(images);
+    }
+    boolean isPartial = SKIPPED.matcher(listed.stderr()).find() && !listed.truncated();
+    var all =
+        new ArrayList<>(
+            Image.of(
+                Answer.parse("rbd", isPartial ? listed.stdout() : client.output(images, listed))));
+    var unreadable = new TreeSet<String>();
+    if (isPartial) {
+      for (var name : client.ask(client.rbd("ls", namespace.spec())).each()) {
+        unreadable.add(name.text());
+      }
+      all.forEach(image -> unreadable.remove(image.name()));
+      SKIPPED
+          .matcher(listed.stderr())
+          .results()
+          .forEach(skipped -> unreadable.add(skipped.group(1)));
+    }
     all.addAll(trashed(namespace, host.ask(trash)));
     var warnings = new ArrayList<String>();
+    unreadable.forEach(name ->
+        warnings.add(
+            "rbd cannot open %s, so it and its snapshots may be missing here"
+                .formatted(Words.printable(namespace.spec(name)))));
     var parsed =
         Label.parse(
             unlessGone(host, labels).orElse(""),
@@ -82,7 +120,12 @@ final class CephReader {
                 warnings.add(
                     "the label %s in %s cannot be read, so its tags are lost"
                         .formatted(Words.printable(key), namespace.spec())));
-    return Listing.of(namespace, all, parsed, warnings);
+    return Listing.of(namespace, all, parsed, warnings, unreadable);
+  }
+
+  /// Its time and output grow with the images of a namespace.
+  private static Command large(Command command) {
+    return command.within(LISTING).keeping(1 << 30);
   }
 
   private List<Image> trashed(Namespace namespace, Answer rows) throws StorageFailure {
@@ -139,7 +182,7 @@ final class CephReader {
   Map<String, Long> written(Namespace namespace) throws StorageFailure {
     var du = client.rbd("du", "--pool", namespace.pool().name(), "--namespace", namespace.name());
     var written = new HashMap<String, Long>();
-    for (var row : client.ask(CephClient.query(du).within(LISTING)).at("images").each()) {
+    for (var row : client.ask(large(CephClient.query(du))).at("images").each()) {
       var snapshot = row.at("snapshot_id");
       written.put(
           row.at("id").text() + (snapshot.isThere() ? "." + snapshot.whole() : ""),
@@ -163,10 +206,15 @@ final class CephReader {
   }
 
   /// Whether nothing was written to an image since that snapshot.
-  boolean isUnchangedSince(Namespace namespace, String image, String snapshot)
+  ///
+  /// @param quickly whether to believe its object map, and not ask every object
+  boolean isUnchangedSince(Namespace namespace, String image, String snapshot, boolean quickly)
       throws StorageFailure {
     var diff =
-        client.rbd("diff", "--whole-object", "--from-snap=" + snapshot, namespace.spec(image));
+        new ArrayList<>(client.rbd("diff", "--from-snap=" + snapshot, namespace.spec(image)));
+    if (quickly) {
+      diff.add("--whole-object");
+    }
     return client.ask(CephClient.query(diff).within(LISTING)).each().isEmpty();
   }
 

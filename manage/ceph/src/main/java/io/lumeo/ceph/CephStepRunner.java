@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Runs the steps of one plan. For one thread.
@@ -23,7 +24,7 @@ import java.util.stream.Stream;
 /// Listing a namespace opens every image in it. So a new plan, which was just drafted again, goes
 /// by exit statuses, and lists only after a failure; one that was cut lists before every step.
 final class CephStepRunner implements StepRunner<Step> {
-  /// File systems are frozen for no longer.
+  /// A little longer than the limit in the step itself.
   private static final Duration AT_ONCE = Duration.ofMinutes(1);
 
   private final CephClient client;
@@ -59,7 +60,7 @@ final class CephStepRunner implements StepRunner<Step> {
 
   @Override
   public boolean isToBeEnded(Step step) {
-    return step.action() == Step.Action.ROLL_BACK;
+    return step.action() == Step.Action.ROLL_BACK || step.action() == Step.Action.SHRINK;
   }
 
   @Override
@@ -72,13 +73,14 @@ final class CephStepRunner implements StepRunner<Step> {
           step.key().isEmpty()
               ? item.isEmpty() && listing.byPath(step.value()).isPresent()
               : item.filter(it -> it.path().equals(step.value())).isPresent();
-      case RESIZE -> item.filter(it -> it.sizeBytes() == Long.parseLong(step.value())).isPresent();
+      case EXTEND, SHRINK ->
+          item.filter(it -> it.sizeBytes() == Long.parseLong(step.value())).isPresent();
       case PROTECT ->
           item.filter(
                   it -> it.tags().contains(Item.PROTECTED) == Boolean.parseBoolean(step.value()))
               .isPresent();
       case RESTORE -> item.filter(it -> !it.image().inCephsTrash()).isPresent();
-      case REMOVE -> item.isEmpty();
+      case REMOVE -> item.isEmpty() && !listing.mayLack(step.path());
       // That snapshots are of one instant can only be seen at that instant.
       case SNAPSHOT_AT_ONCE, ROLL_BACK, REPEATABLE -> false;
     };
@@ -102,7 +104,9 @@ final class CephStepRunner implements StepRunner<Step> {
   @Override
   public boolean isMoot() {
     var keys = draft.steps().stream().map(Step::key).filter(key -> !key.isEmpty()).toList();
-    return !keys.isEmpty() && keys.stream().allMatch(key -> listing.byKey(key).isEmpty());
+    return !keys.isEmpty()
+        && listing.unreadable().isEmpty()
+        && keys.stream().allMatch(key -> listing.byKey(key).isEmpty());
   }
 
   /// Commands go by names, which may be another image's by now; and it may be held or in use.
@@ -116,15 +120,37 @@ final class CephStepRunner implements StepRunner<Step> {
         find(step)
             .filter(it -> step.action() == Step.Action.LABEL || it.path().equals(step.path()));
     if (item.isEmpty()) {
-      return Optional.of("'%s' was renamed or removed".formatted(step.path()));
+      // An image whose removal was cut cannot be opened, only removed again.
+      boolean isHalfRemoved =
+          step.action() == Step.Action.REMOVE && listing.unreadable().contains(step.path());
+      return isHalfRemoved
+          ? Optional.empty()
+          : Optional.of("'%s' was renamed or removed".formatted(step.path()));
+    }
+    if (isOvertaken(step, item.get())) {
+      return Optional.of("'%s' was changed since".formatted(step.path()));
     }
     if (step.action() == Step.Action.REMOVE && OwnTags.isHeld(item.get().tags())) {
       return Optional.of("'%s' is held now".formatted(step.path()));
     }
-    if (step.action() == Step.Action.ROLL_BACK && !reader.watchers(item.get()).isEmpty()) {
+    if (isToBeEnded(step) && !reader.watchers(item.get()).isEmpty()) {
       return Optional.of("'%s' is in use".formatted(step.path()));
     }
     return Optional.empty();
+  }
+
+  /// Whether somebody has changed what the step would overwrite or go by.
+  private boolean isOvertaken(Step step, Item item) {
+    return switch (step.action()) {
+      case LABEL -> !List.of(step.value(), step.undo().getLast()).contains(Json.text(item.label()));
+      case SHRINK -> step.value().equals("0") && !item.label().hidden();
+      case ROLL_BACK ->
+          listing
+              .byKey(step.value())
+              .filter(it -> spec(it.path()).equals(step.arguments().getLast()))
+              .isEmpty();
+      default -> false;
+    };
   }
 
   @Override
@@ -134,13 +160,7 @@ final class CephStepRunner implements StepRunner<Step> {
     }
     var command = command(step, step.arguments());
     if (step.action() == Step.Action.SNAPSHOT_AT_ONCE) {
-      command =
-          command
-              .within(AT_ONCE)
-              .reading(
-                  step.paths().stream()
-                      .map(path -> spec(path) + "\n")
-                      .collect(Collectors.joining()));
+      command = command.within(AT_ONCE).reading(snapshots(step));
     }
     var result = client.run(command);
     if (!result.succeeded()) {
@@ -151,6 +171,17 @@ final class CephStepRunner implements StepRunner<Step> {
     } else if (step.action() == Step.Action.REMOVE && !step.key().isEmpty()) {
       forget(step.key());
     }
+  }
+
+  /// An option and a spec for each. The hook of `rbd-nbd` would freeze again what is frozen.
+  private String snapshots(Step step) {
+    int frozen = Integer.parseInt(step.value());
+    return IntStream.range(0, step.paths().size())
+        .mapToObj(i ->
+            (i < frozen ? "--skip-quiesce\n" : "--no-progress\n")
+                + spec(step.paths().get(i))
+                + "\n")
+        .collect(Collectors.joining());
   }
 
   /// The rollback may have ended after Lumeo did, and the image been used since.
@@ -167,7 +198,7 @@ final class CephStepRunner implements StepRunner<Step> {
     int last = step.paths().size() - 1;
     for (var path : step.paths().subList(Math.min(Integer.parseInt(step.value()), last), last)) {
       var names = path.split("@", 2);
-      if (!reader.isUnchangedSince(listing.namespace(), names[0], names[1])) {
+      if (!reader.isUnchangedSince(listing.namespace(), names[0], names[1], true)) {
         throw new StepFailed(
             new Busy(
                 "'%s' was written while the snapshots were taken, so they are not of one instant; freeze it where it is used, as a policy's hooks can"
@@ -208,7 +239,8 @@ final class CephStepRunner implements StepRunner<Step> {
       line.set(line.indexOf(Step.NEW_KEY), keyOfNew(step.path()));
     }
     return switch (step.action()) {
-      case REMOVE, RESIZE, ROLL_BACK, REPEATABLE -> Command.of(line).within(CephClient.LONG);
+      case REMOVE, EXTEND, SHRINK, ROLL_BACK, REPEATABLE ->
+          Command.of(line).within(CephClient.LONG);
       default -> Command.of(line);
     };
   }

@@ -125,7 +125,8 @@ final class CephSystem implements StorageSystem {
     var look = look(true);
     var inventory = look.inventory(name, client);
     var diagnosis = new Diagnosis(client, look, advisors.apply(inventory), new Symptoms(inventory));
-    return new CheckResult(inventory, diagnosis.of(client.ask(client.ceph("versions")), unused.in(look)));
+    return new CheckResult(
+        inventory, diagnosis.of(client.ask(client.ceph("versions")), unused.in(look)));
   }
 
   /// Only of pools.
@@ -350,7 +351,7 @@ final class CephSystem implements StorageSystem {
   }
 
   private Witness witness() throws StorageFailure {
-    return new Witness(reader, Mapping.read(client));
+    return new Witness(reader, Mapping.read(client, recentMap().fsid()));
   }
 
   private Draft<Step> draft(Change change, PlanId id, OsdMap map, Listing listing, Witness witness)

@@ -50,6 +50,11 @@ record CreationPlans(Drafting draft, Witness witness) {
             "the snapshots of Ceph are thin and need no store; leave the store's size out");
       }
       OwnTags.checkOfNew(change.tags());
+      if (!all.isEmpty() && draft.listing().find(change.volume()).isEmpty()) {
+        throw new Refused(
+            "the images of snapshots at one instant must all be in %s"
+                .formatted(draft.listing().namespace().spec()));
+      }
       var image = draft.writable(change.volume());
       all.add(
           new Wanted(
@@ -102,11 +107,11 @@ record CreationPlans(Drafting draft, Witness witness) {
         others.addFirst(one.path());
       }
     }
-    line.addAll(List.of("xargs", "--delimiter=\\n", "--max-args=1"));
-    line.addAll(draft.client().rbd("snap", "create", "--no-progress"));
-    if (!frozen.isEmpty()) {
-      line.add("--skip-quiesce"); // the hook of rbd-nbd would freeze them again
-    }
+    // The host's own limit, so that nothing stays frozen for a Ceph that waits, whatever becomes of
+    // Lumeo.
+    line.addAll(
+        List.of("timeout", "--kill-after=5", "45", "xargs", "--delimiter=\\n", "--max-args=2"));
+    line.addAll(draft.client().rbd("snap", "create"));
     var paths = Stream.concat(frozen.stream(), others.stream()).toList();
     draft.step(
         "take %d snapshots at one instant".formatted(all.size()),

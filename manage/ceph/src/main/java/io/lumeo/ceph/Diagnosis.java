@@ -31,15 +31,30 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
 
   /// Those that people set for a repair, and forget.
   private static final Set<String> PASSING_FLAGS =
-      Set.of("noout", "noin", "noup", "nodown", "nobackfill", "norebalance", "norecover", "noscrub", "nodeep-scrub", "nosnaptrim", "pauserd", "pausewr");
+      Set.of(
+          "noout",
+          "noin",
+          "noup",
+          "nodown",
+          "nobackfill",
+          "norebalance",
+          "norecover",
+          "noscrub",
+          "nodeep-scrub",
+          "nosnaptrim",
+          "pauserd",
+          "pausewr");
 
-  /// What other findings say already: the health of pools, the flags and the versions.
-  private static final Set<String> SAID_ELSEWHERE = Set.of("POOL_FULL", "POOL_NEARFULL", "POOL_BACKFILLFULL", "OSDMAP_FLAGS", "DAEMON_OLD_VERSION");
+  /// What the findings of flags, versions and nearly full OSDs say already.
+  private static final Set<String> SAID_ELSEWHERE =
+      Set.of("POOL_NEARFULL", "POOL_BACKFILLFULL", "OSDMAP_FLAGS", "DAEMON_OLD_VERSION");
 
   /// @param versions `ceph versions`
   /// @param unused when the images that nobody uses were last read or written, by their uuids
   List<Symptom> of(Answer versions, Map<String, Instant> unused) throws StorageFailure {
-    look.figures().checks().stream().filter(check -> !SAID_ELSEWHERE.contains(check.code())).forEach(this::check);
+    look.figures().checks().stream()
+        .filter(check -> !SAID_ELSEWHERE.contains(check.code()) && !isOfShownPools(check))
+        .forEach(this::check);
     flags();
     versions(versions.at("overall"));
     for (var listing : look.listings()) {
@@ -57,22 +72,78 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
     return symptoms.all();
   }
 
+  /// Those say themselves that they are full; a pool that holds only the data of images cannot.
+  private boolean isOfShownPools(Figures.Check check) {
+    var shown = advisor.inventory().pools().stream().map(pool -> "'" + pool.name() + "'").toList();
+    return check.code().equals("POOL_FULL")
+        && check.details().stream().allMatch(detail -> shown.stream().anyMatch(detail::contains));
+  }
+
   private void check(Figures.Check check) {
     switch (check.code()) {
       case "OSD_NEARFULL", "OSD_BACKFILLFULL", "OSD_FULL" ->
-          add(Trouble.DISK_NEARLY_FULL, check, look("osd", "df"), run("Add an OSD, or move data off the fullest: %s", "osd", "reweight-by-utilization"));
+          add(
+              Trouble.DISK_NEARLY_FULL,
+              check,
+              look("osd", "df"),
+              run(
+                  "Add an OSD, or move data off the fullest: %s",
+                  "osd", "reweight-by-utilization"));
       case "OSD_DOWN", "OSD_HOST_DOWN" ->
-          add(Trouble.NODE_DOWN, check, look("osd", "tree", "down"), run("Start it again; if it is gone for good, have its data made again: %s", "osd", "out", "ID"));
-      case "MON_DOWN", "MGR_DOWN" -> add(Trouble.NODE_DOWN, check, look("status"), Advice.manual("Start it again on its host."));
+          add(
+              Trouble.NODE_DOWN,
+              check,
+              look("osd", "tree", "down"),
+              run(
+                  "Start it again; if it is gone for good, have its data made again: %s",
+                  "osd", "out", "ID"));
+      case "MON_DOWN", "MGR_DOWN" ->
+          add(
+              Trouble.NODE_DOWN,
+              check,
+              look("status"),
+              Advice.manual("Start it again on its host."));
       case "PG_AVAILABILITY", "OBJECT_UNFOUND" ->
-          add(Trouble.DATA_UNAVAILABLE, check, look("pg", "dump_stuck", "inactive"), Advice.manual("Start the OSDs that are down; do not remove them or wipe their disks."));
-      case "PG_BACKFILL_FULL", "PG_RECOVERY_FULL" -> add(Trouble.REPLICAS_MISSING, check, look("osd", "df"), Advice.manual("Add an OSD to the cluster."));
+          add(
+              Trouble.DATA_UNAVAILABLE,
+              check,
+              look("pg", "dump_stuck", "inactive"),
+              Advice.manual(
+                  "Start the OSDs that are down; do not remove them or wipe their disks."));
+      case "PG_BACKFILL_FULL", "PG_RECOVERY_FULL" ->
+          add(
+              Trouble.REPLICAS_MISSING,
+              check,
+              look("osd", "df"),
+              Advice.manual("Add an OSD to the cluster."));
       case "PG_DAMAGED", "OSD_SCRUB_ERRORS" ->
-          add(Trouble.REPLICA_DAMAGED, check, look("health", "detail"), run("Have each damaged placement group mended: %s", "pg", "repair", "ID"));
-      case "SLOW_OPS" -> add(Trouble.CLUSTER_SLOW, check, look("osd", "perf"), Advice.manual("Look at the disk and the network of the slowest OSD."));
-      case "MON_CLOCK_SKEW" -> add(Trouble.CLOCKS_DIFFER, check, look("time-sync-status"), Advice.manual("Have the hosts of all monitors take their time from the same servers."));
-      case "OSD_FLAGS" -> add(Trouble.FLAG_LEFT_SET, check, look("health", "detail"), run("When the work is over: %s", "osd", "unset-group", "FLAG", "NAME"));
-      default -> symptoms.add(Trouble.TOOL_WARNING, check.code(), words(check), List.of(look("health", "detail")));
+          add(
+              Trouble.REPLICA_DAMAGED,
+              check,
+              look("health", "detail"),
+              run("Have each damaged placement group mended: %s", "pg", "repair", "ID"));
+      case "SLOW_OPS" ->
+          add(
+              Trouble.CLUSTER_SLOW,
+              check,
+              look("osd", "perf"),
+              Advice.manual("Look at the disk and the network of the slowest OSD."));
+      case "MON_CLOCK_SKEW" ->
+          add(
+              Trouble.CLOCKS_DIFFER,
+              check,
+              look("time-sync-status"),
+              Advice.manual(
+                  "Have the hosts of all monitors take their time from the same servers."));
+      case "OSD_FLAGS" ->
+          add(
+              Trouble.FLAG_LEFT_SET,
+              check,
+              look("health", "detail"),
+              run("When the work is over: %s", "osd", "unset-group", "FLAG", "NAME"));
+      default ->
+          symptoms.add(
+              Trouble.TOOL_WARNING, check.code(), words(check), List.of(look("health", "detail")));
     }
   }
 
@@ -100,30 +171,56 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
         .filter(PASSING_FLAGS::contains)
         .map(flag -> flag.startsWith("pause") ? "pause" : flag)
         .distinct()
-        .forEach(flag -> symptoms.add(Trouble.FLAG_LEFT_SET, flag, "the flag %s is set".formatted(flag), List.of(run("When the work is over: %s", "osd", "unset", flag))));
+        .forEach(flag ->
+            symptoms.add(
+                Trouble.FLAG_LEFT_SET,
+                flag,
+                "the flag %s is set".formatted(flag),
+                List.of(run("When the work is over: %s", "osd", "unset", flag))));
   }
 
   private void versions(Answer daemons) throws StorageFailure {
     var counts = new TreeSet<String>();
     for (var version : daemons.names()) {
-      counts.add("%d × %s".formatted(daemons.at(version).whole(), Words.printable(version.replaceAll("ceph version | \\([0-9a-f]{7,}\\)", ""))));
+      counts.add(
+          "%d × %s"
+              .formatted(
+                  daemons.at(version).whole(),
+                  Words.printable(version.replaceAll("ceph version | \\([0-9a-f]{7,}\\)", ""))));
     }
     if (counts.size() > 1) {
-      symptoms.add(Trouble.VERSIONS_MIXED, "ceph", "its daemons are of several versions: %s".formatted(String.join(", ", counts)),
-          List.of(look("versions"), Advice.manual("Finish the upgrade, and restart the daemons that still run the older one.")));
+      symptoms.add(
+          Trouble.VERSIONS_MIXED,
+          "ceph",
+          "its daemons are of several versions: %s".formatted(String.join(", ", counts)),
+          List.of(
+              look("versions"),
+              Advice.manual(
+                  "Finish the upgrade, and restart the daemons that still run the older one.")));
     }
   }
 
   private void replicas(OsdMap.RadosPool own, Pool pool) {
     var advice = new ArrayList<Advice>();
     if (own.replicas() < SAFE_REPLICAS) {
-      advice.add(run("If the OSDs have the room: %s", "osd", "pool", "set", own.name(), "size", "" + SAFE_REPLICAS));
+      advice.add(
+          run(
+              "If the OSDs have the room: %s",
+              "osd", "pool", "set", own.name(), "size", "" + SAFE_REPLICAS));
     }
     if (own.fewestReplicas() < 2) {
-      advice.add(run("Have it wait for a second replica: %s", "osd", "pool", "set", own.name(), "min_size", "2"));
+      advice.add(
+          run(
+              "Have it wait for a second replica: %s",
+              "osd", "pool", "set", own.name(), "min_size", "2"));
     }
     if (!advice.isEmpty()) {
-      symptoms.add(Trouble.TOO_FEW_REPLICAS, pool, "%s keeps %d replicas, and takes writes with %d".formatted(own.name(), own.replicas(), own.fewestReplicas()), advice);
+      symptoms.add(
+          Trouble.TOO_FEW_REPLICAS,
+          pool,
+          "%s keeps %d replicas, and takes writes with %d"
+              .formatted(own.name(), own.replicas(), own.fewestReplicas()),
+          advice);
     }
   }
 
@@ -141,9 +238,17 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
       }
       if (held > 0 && held >= HELD_SHARE * pool.data().sizeBytes()) {
         var volume = advisor.inventory().volume(image.uuid()).orElseThrow();
-        symptoms.add(Trouble.SNAPSHOTS_HOLD_SPACE, volume,
-            "the %d snapshots of %s hold up to %s that it no longer needs".formatted(image.image().snapshots().size(), advisor.inventory().nameOf(volume), Words.bytes(held)),
-            List.of(Advice.look(client.typed("rbd", "du", listing.namespace().spec(image.path()))), Advice.manual("Delete the oldest, or let a policy keep fewer.")));
+        symptoms.add(
+            Trouble.SNAPSHOTS_HOLD_SPACE,
+            volume,
+            "the %d snapshots of %s hold up to %s that it no longer needs"
+                .formatted(
+                    image.image().snapshots().size(),
+                    advisor.inventory().nameOf(volume),
+                    Words.bytes(held)),
+            List.of(
+                Advice.look(client.typed("rbd", "du", listing.namespace().spec(image.path()))),
+                Advice.manual("Delete the oldest, or let a policy keep fewer.")));
       }
     }
   }
@@ -153,9 +258,15 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
       var since = unused.get(volume.uuid());
       if (since != null) {
         var name = advisor.inventory().nameOf(volume);
-        symptoms.add(Trouble.VOLUME_UNUSED, volume,
-            "nobody has %s open, and it was last read or written %d days ago".formatted(name, Duration.between(since, look.takenAt()).toDays()),
-            List.of(Advice.look(client.typed("rbd", "info", name)), Advice.manual("Ask its owner; the kernel's client leaves no times, so it may have been used since.")));
+        symptoms.add(
+            Trouble.VOLUME_UNUSED,
+            volume,
+            "nobody has %s open, and it was last read or written %d days ago"
+                .formatted(name, Duration.between(since, look.takenAt()).toDays()),
+            List.of(
+                Advice.look(client.typed("rbd", "info", name)),
+                Advice.manual(
+                    "Ask its owner; the kernel's client leaves no times, so it may have been used since.")));
       }
     }
   }

@@ -19,13 +19,14 @@ final class Exports {
   /// How long a stream waits for the next batch.
   private static final Duration BETWEEN_BATCHES = Duration.ofMinutes(10);
 
-  /// As many copies may run at once and each send only its delta.
-  private static final int REMEMBERED = 16;
+  /// Beyond so many deltas, the one that was used longest ago and has no stream waiting is
+  /// forgotten.
+  private static final int REMEMBERED = 64;
 
   private final CephClient client;
 
-  /// By the uuids of snapshots, oldest first.
-  private final Map<String, Asked> deltas = new LinkedHashMap<>();
+  /// By the uuids of snapshots, in the order of their use.
+  private final Map<String, Asked> deltas = new LinkedHashMap<>(16, 0.75f, true);
 
   private final Map<String, Waiting> waiting = new ConcurrentHashMap<>();
 
@@ -45,10 +46,13 @@ final class Exports {
   }
 
   synchronized void remember(Item snapshot, Diffs.Range range, Delta delta) {
-    deltas.remove(snapshot.uuid());
+
     deltas.put(snapshot.uuid(), new Asked(range, delta.written()));
     if (deltas.size() > REMEMBERED) {
-      deltas.remove(deltas.keySet().iterator().next());
+      deltas.keySet().stream()
+          .filter(uuid -> !waiting.containsKey(uuid))
+          .findFirst()
+          .ifPresent(deltas::remove);
     }
   }
 

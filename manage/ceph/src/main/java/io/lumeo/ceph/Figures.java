@@ -41,11 +41,7 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
         details.add(detail.at("message").text());
       }
       if (!check.at("muted").isTrue()) {
-        checks.add(
-            new Check(
-                code,
-                check.at("summary").at("message").text(),
-                details));
+        checks.add(new Check(code, check.at("summary").at("message").text(), details));
       }
     }
     return new Figures(spaces, checks);

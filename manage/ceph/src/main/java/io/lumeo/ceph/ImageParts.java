@@ -180,9 +180,7 @@ final class ImageParts implements VolumeParts {
         at += length;
       }
     }
-    var line =
-        new ArrayList<>(
-            Scripts.sum());
+    var line = new ArrayList<>(Scripts.sum());
     line.addAll(
         client.rados(
             info.at("data_pool").textOr(item.namespace().pool().name()), item.namespace().name()));

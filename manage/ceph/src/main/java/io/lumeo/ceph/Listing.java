@@ -7,14 +7,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /// The images, snapshots and labels of one namespace.
 ///
 /// @param all every image, each before its snapshots
 /// @param warnings one line each
-record Listing(Namespace namespace, List<Item> all, List<String> warnings) {
+/// @param unreadable the names of the images that `rbd` could not open
+record Listing(Namespace namespace, List<Item> all, List<String> warnings, Set<String> unreadable) {
   static Listing of(
-      Namespace namespace, List<Image> images, Map<String, Label> labels, List<String> warnings) {
+      Namespace namespace,
+      List<Image> images,
+      Map<String, Label> labels,
+      List<String> warnings,
+      Set<String> unreadable) {
     var all = new ArrayList<Item>();
     for (var image : images) {
       var own = labels.getOrDefault(image.id(), Label.NONE);
@@ -31,7 +37,12 @@ record Listing(Namespace namespace, List<Item> all, List<String> warnings) {
       all.add(new Item(namespace, image, null, isHandedOver ? Label.hiding(null) : own));
       all.addAll(snapshots);
     }
-    return new Listing(namespace, all, warnings);
+    return new Listing(namespace, all, warnings, unreadable);
+  }
+
+  /// Whether that image or snapshot may be there although it is not listed.
+  boolean mayLack(String path) {
+    return unreadable.contains(path.split("@", 2)[0]);
   }
 
   /// Those that the model shows.

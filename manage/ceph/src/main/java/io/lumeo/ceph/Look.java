@@ -10,6 +10,9 @@ import io.lumeo.storage.PoolRemedies;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.SnapshotNames;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageFailure.TimedOut;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
@@ -50,7 +53,7 @@ record Look(
             map,
             reader.figures(),
             new ArrayList<>(),
-            Mapping.read(client),
+            Mapping.read(client, map.fsid()),
             new HashMap<>(),
             new HashMap<>());
     for (var namespace : reader.namespaces(map)) {
@@ -58,7 +61,15 @@ record Look(
       look.listings.add(listing);
       look.times.put(namespace.uuid(), reader.snapshotTimes(listing));
       if (withSizes && !listing.all().isEmpty()) {
-        look.written.put(namespace.uuid(), reader.written(namespace));
+        try {
+          look.written.put(namespace.uuid(), reader.written(namespace));
+        } catch (CommandFailed | TimedOut | NotFound e) {
+          listing
+              .warnings()
+              .add(
+                  "what the images of %s hold is not known: %s; 'rbd object-map rebuild' mends an image that is slow to count"
+                      .formatted(namespace.spec(), e.getMessage()));
+        }
       }
     }
     return look;
@@ -96,8 +107,12 @@ record Look(
             Map.of(),
             "Ceph checks and mends itself; its health says what it waits for.",
             client.typed("ceph", "health", "detail"),
-            pool.quotaBytes() == 0 ? "Add an OSD to the cluster."
- : "Add an OSD, or raise the quota: %s".formatted(client.typed("ceph", "osd", "pool", "set-quota", pool.name(), "max_bytes", "SIZE")));
+            pool.quotaBytes() == 0
+                ? "Add an OSD to the cluster."
+                : "Add an OSD, or raise the quota: %s"
+                    .formatted(
+                        client.typed(
+                            "ceph", "osd", "pool", "set-quota", pool.name(), "max_bytes", "SIZE")));
     var can = EnumSet.of(Capability.THIN_SNAPSHOT);
     if (pool.quotaBytes() > 0 && namespace.name().isEmpty()) {
       can.add(Capability.EXTEND_DATA);
@@ -129,7 +144,7 @@ record Look(
   private Volume volume(Item item, Map<String, String> uuids) {
     var namespace = item.namespace();
     var spec = namespace.spec(item.path());
-    var mapping = item.image().inCephsTrash() ? null : mappings.get(spec);
+    var mapping = Mapping.of(item, mappings).orElse(null);
     var tags = item.tags();
     var from = item.isSnapshot() ? namespace.spec(item.image().name()) : item.image().parent();
     var made =
@@ -146,9 +161,7 @@ record Look(
         item.isSnapshot() ? Volume.Kind.THIN_SNAPSHOT : Volume.Kind.THIN,
         item.sizeBytes(),
         mapping == null ? null : mapping.device(),
-        written(item).isEmpty()
-            ? null
-            : usage(item),
+        written(item).isEmpty() ? null : usage(item),
         OwnTags.originIn(tags).orElse(uuids.get(from)),
         made.orElse(null),
         tags,
@@ -176,8 +189,13 @@ record Look(
   List<Long> writtenUpTo(Item item) {
     var sizes = written.getOrDefault(item.namespace().uuid(), Map.of());
     long last = item.snapshot() == null ? Long.MAX_VALUE : item.snapshot().id();
-    var older = item.image().snapshots().stream().filter(it -> it.id() < last).map(it -> Item.key(item.image(), it));
-    return Stream.concat(older, Stream.of(item.key())).map(key -> sizes.getOrDefault(key, 0L)).toList();
+    var older =
+        item.image().snapshots().stream()
+            .filter(it -> it.id() < last)
+            .map(it -> Item.key(item.image(), it));
+    return Stream.concat(older, Stream.of(item.key()))
+        .map(key -> sizes.getOrDefault(key, 0L))
+        .toList();
   }
 
   /// What it and the snapshots before it hold. An object that was written again counts again.

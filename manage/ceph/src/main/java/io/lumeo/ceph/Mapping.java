@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// An image that is a block device of the host that runs Ceph's programs.
 ///
 /// @param fileSystem what is mounted of the whole device; null if nothing is
-record Mapping(String device, @Nullable FileSystem fileSystem) {
+/// @param imageId empty if the host does not say
+record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
   private static final Command MOUNTS =
       Command.of(
           "findmnt",
@@ -27,8 +28,17 @@ record Mapping(String device, @Nullable FileSystem fileSystem) {
           "--types",
           "ext2,ext3,ext4,xfs,btrfs");
 
-  /// All of the host, by their specs.
-  static Map<String, Mapping> read(CephClient client) throws StorageFailure {
+  /// The one of an item. A device keeps the name that it was mapped by, which may be another
+  /// image's by now.
+  static Optional<Mapping> of(Item item, Map<String, Mapping> mappings) {
+    return Optional.ofNullable(mappings.get(item.namespace().spec(item.path())))
+        .filter(it ->
+            !item.image().inCephsTrash()
+                && (it.imageId.isEmpty() || it.imageId.equals(item.image().id())));
+  }
+
+  /// Those of one cluster, by their specs.
+  static Map<String, Mapping> read(CephClient client, String fsid) throws StorageFailure {
     var kernel = CephClient.query(client.rbd("device", "list"));
     var nbd = CephClient.query(client.rbd("device", "list", "--device-type", "nbd"));
     var host = client.ahead(List.of(kernel, nbd));
@@ -43,9 +53,24 @@ record Mapping(String device, @Nullable FileSystem fileSystem) {
     var mappings = new HashMap<String, Mapping>();
     for (var row : rows) {
       var device = row.at("device").text();
-      mappings.put(spec(row), new Mapping(device, fileSystems.get(device)));
+      var ids = idsOf(client, device);
+      if (ids.isEmpty() || ids.getFirst().equals(fsid)) {
+        mappings.put(
+            spec(row),
+            new Mapping(device, fileSystems.get(device), ids.isEmpty() ? "" : ids.getLast()));
+      }
     }
     return mappings;
+  }
+
+  /// Those of the cluster and the image; none of a device that is not the kernel's RBD client's.
+  private static List<String> idsOf(CephClient client, String device) throws StorageFailure {
+    if (!device.matches("/dev/rbd\\d+")) {
+      return List.of();
+    }
+    var folder = device.replace("/dev/rbd", "/sys/bus/rbd/devices/");
+    var ids = client.run(Command.of("cat", folder + "/cluster_fsid", folder + "/image_id"));
+    return ids.succeeded() ? ids.stdout().lines().toList() : List.of();
   }
 
   private static String spec(Answer row) throws StorageFailure {

@@ -118,6 +118,9 @@ record Planner(Drafting draft, Witness witness) {
       return;
     }
     OwnTags.checkNotInTrash(volume.tags());
+    if (witness.mapping(volume).isPresent()) {
+      witness.checkIdle(volume); // its device would keep the old name
+    }
     draft.claim(change.newName(), null);
     draft.relabel(volume, change.newName(), volume.label().tags());
     draft.expect("'%s' is called '%s'", volume.name(), change.newName());

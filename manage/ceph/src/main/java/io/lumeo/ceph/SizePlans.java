@@ -26,7 +26,7 @@ record SizePlans(Drafting draft, Witness witness) {
     Drafting.checkSize(change.sizeBytes());
     draft.step(
         "extend '%s' to %s".formatted(volume.name(), to),
-        Step.Action.RESIZE,
+        Step.Action.EXTEND,
         volume,
         change.sizeBytes(),
         draft
@@ -59,8 +59,7 @@ record SizePlans(Drafting draft, Witness witness) {
               .formatted(volume.name(), draft.client().commands().host()));
     }
     var line =
-        new ArrayList<>(
-            Scripts.grown(witness.mapping(volume).orElseThrow().device(), sizeBytes));
+        new ArrayList<>(Scripts.grown(witness.mapping(volume).orElseThrow().device(), sizeBytes));
     line.addAll(growth);
     draft.step(
         "grow the file system of '%s'".formatted(volume.name()),
@@ -104,7 +103,7 @@ record SizePlans(Drafting draft, Witness witness) {
   void shrink(Item image, long sizeBytes) throws StorageFailure {
     draft.step(
         "shrink '%s' to %s".formatted(image.name(), Words.bytes(sizeBytes)),
-        Step.Action.RESIZE,
+        Step.Action.SHRINK,
         image,
         sizeBytes,
         draft

@@ -28,13 +28,17 @@ record Step(
     /// The value is the new path.
     RENAME,
     /// The value is the size in bytes.
-    RESIZE,
+    EXTEND,
+    /// The same. Ceph drops the data first and writes the size last, so it must be ended once
+    /// begun.
+    SHRINK,
     /// The value is `true` or `false`.
     PROTECT,
     /// Out of Ceph's trash.
     RESTORE,
     REMOVE,
-    /// The path is the image's. It rewrites object after object, so half of it is no state to keep.
+    /// The path is the image's, the value the snapshot's key. It rewrites object after object, so
+    /// half of it is no state to keep.
     ROLL_BACK,
     /// What may be done twice: a trim, a quota, the growth of a file system.
     REPEATABLE

@@ -116,9 +116,9 @@ record TrashPlans(Drafting draft, Witness witness) {
         removeBy(holder, Drafting.removal(draft.client(), holder.spec()));
       }
     } else {
+      draft.label(volume, Label.hiding(volume.uuid()));
       new SizePlans(draft, witness).shrink(volume, 0);
       draft.renameInCeph(volume, "lumeo-deleted-" + draft.id().brief());
-      draft.label(volume, Label.hiding(volume.uuid()));
       draft.note("its snapshots stay, and for them an empty image that only rbd shows");
     }
     draft.expect("'%s' is gone", volume.name());

@@ -54,20 +54,34 @@ final class UnusedImages {
   /// Those that were never asked about or longest ago first, so that each has its turn.
   private List<Item> candidates(Look look) {
     var all = look.listings().stream().flatMap(listing -> listing.volumes().stream()).toList();
-    var parents = all.stream().map(item -> item.image().parent().replaceFirst("@.*", "")).collect(Collectors.toSet());
+    var parents =
+        all.stream()
+            .map(item -> item.image().parent().replaceFirst("@.*", ""))
+            .collect(Collectors.toSet());
     var now = look.takenAt();
     return all.stream()
-        .filter(item -> !item.isSnapshot() && item.isAddressable() && !item.image().locked() && !OwnTags.isInTrash(item.tags()))
-        .filter(item -> !parents.contains(item.namespace().spec(item.path())) && !look.mappings().containsKey(item.namespace().spec(item.path())))
-        .filter(item -> item.label().createdAt() == null || isLongAgo(item.label().createdAt(), now))
-        .sorted(Comparator.comparing(item -> Optional.ofNullable(known.get(item.uuid())).map(Use::askedAt).orElse(Instant.MIN)))
+        .filter(item ->
+            !item.isSnapshot()
+                && item.isAddressable()
+                && !item.image().locked()
+                && !OwnTags.isInTrash(item.tags()))
+        .filter(item ->
+            !parents.contains(item.namespace().spec(item.path()))
+                && !look.mappings().containsKey(item.namespace().spec(item.path())))
+        .filter(
+            item -> item.label().createdAt() == null || isLongAgo(item.label().createdAt(), now))
+        .sorted(
+            Comparator.comparing(item ->
+                Optional.ofNullable(known.get(item.uuid())).map(Use::askedAt).orElse(Instant.MIN)))
         .toList();
   }
 
   private Instant lastUse(Item image, Instant now) throws StorageFailure {
     var info = reader.info(image);
     var last =
-        Stream.concat(info.at("access_timestamp").time().stream(), info.at("modify_timestamp").time().stream())
+        Stream.concat(
+                info.at("access_timestamp").time().stream(),
+                info.at("modify_timestamp").time().stream())
             .max(Comparator.naturalOrder())
             .orElse(now);
     return isLongAgo(last, now) && reader.watchers(image).isEmpty() ? last : now;

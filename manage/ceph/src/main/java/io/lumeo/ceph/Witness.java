@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// @param mappings by specs
 record Witness(@Nullable CephReader reader, Map<String, Mapping> mappings) {
   Optional<Mapping> mapping(Item item) {
-    return Optional.ofNullable(mappings.get(item.namespace().spec(item.path())));
+    return Mapping.of(item, mappings);
   }
 
   Optional<String> mountPoint(Item item) {
@@ -46,6 +46,6 @@ record Witness(@Nullable CephReader reader, Map<String, Mapping> mappings) {
     return snapshot.sizeBytes() == snapshot.image().sizeBytes()
         && (reader == null
             || reader.isUnchangedSince(
-                snapshot.namespace(), snapshot.image().name(), snapshot.name()));
+                snapshot.namespace(), snapshot.image().name(), snapshot.name(), false));
   }
 }

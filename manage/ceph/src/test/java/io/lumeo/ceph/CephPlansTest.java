@@ -71,26 +71,46 @@ class CephPlansTest {
   }
 
   private void expectRefused(Change change, Class<? extends StorageFailure> type, String words) {
-    assertThatThrownBy(() -> ceph.system().plan(change)).isInstanceOf(type).hasMessageContaining(words);
+    assertThatThrownBy(() -> ceph.system().plan(change))
+        .isInstanceOf(type)
+        .hasMessageContaining(words);
   }
 
   private static Change.BeginCopy copyInto(String pool, String name, @Nullable String base) {
-    return new Change.BeginCopy(pool, name, SIZE, base, name + "-there", "origin", Instant.EPOCH, tags());
+    return new Change.BeginCopy(
+        pool, name, SIZE, base, name + "-there", "origin", Instant.EPOCH, tags());
   }
 
   @Test
   void whatCannotBeIsRefusedBeforeAnythingRuns() throws StorageFailure {
     var other = ceph.create(pool, "other");
-    expectRefused(new Change.CreateVolume(pool, "monday", SIZE, tags()), AlreadyExists.class, "already");
-    expectRefused(new Change.CreateVolume(pool, "a/b", SIZE, tags()), InvalidArgument.class, "not a volume name");
-    expectRefused(new Change.CreateVolume(pool, "odd", 513, tags()), InvalidArgument.class, "multiple of 512");
-    expectRefused(new Change.CreateVolume(pool, "x", SIZE, tags("a b")), InvalidArgument.class, "cannot be a tag");
-    expectRefused(new Change.CreateVolume(pool, "x", SIZE, tags(), "/key"), Unsupported.class, "encryption");
+    expectRefused(
+        new Change.CreateVolume(pool, "monday", SIZE, tags()), AlreadyExists.class, "already");
+    expectRefused(
+        new Change.CreateVolume(pool, "a/b", SIZE, tags()),
+        InvalidArgument.class,
+        "not a volume name");
+    expectRefused(
+        new Change.CreateVolume(pool, "odd", 513, tags()),
+        InvalidArgument.class,
+        "multiple of 512");
+    expectRefused(
+        new Change.CreateVolume(pool, "x", SIZE, tags("a b")),
+        InvalidArgument.class,
+        "cannot be a tag");
+    expectRefused(
+        new Change.CreateVolume(pool, "x", SIZE, tags(), "/key"), Unsupported.class, "encryption");
     expectRefused(snapshotOf(monday, "again"), Refused.class, "is a snapshot");
     expectRefused(snapshotOf("nothing", "x"), NotFound.class, "look again");
     expectRefused(new Change.RollBack(other, monday, true, null), Refused.class, "no snapshot of");
-    expectRefused(new Change.ExtendVolume(db, MIB, WithFileSystem.LEAVE), InvalidArgument.class, "would be lost");
-    expectRefused(new Change.ExtendVolume(db, 2 * SIZE, WithFileSystem.GROW), Unsupported.class, "is mounted on memory");
+    expectRefused(
+        new Change.ExtendVolume(db, MIB, WithFileSystem.LEAVE),
+        InvalidArgument.class,
+        "would be lost");
+    expectRefused(
+        new Change.ExtendVolume(db, 2 * SIZE, WithFileSystem.GROW),
+        Unsupported.class,
+        "is mounted on memory");
     expectRefused(new Change.ExtendPoolData(pool, 1L << 40), Unsupported.class, "no quota");
     expectRefused(new Change.Purge(db), Refused.class, "not in the trash");
     expectRefused(new Change.Lock(db), Unsupported.class, "'lock'");
@@ -101,8 +121,14 @@ class CephPlansTest {
 
   @Test
   void whatIsSoAlreadyIsNoStep() throws StorageFailure {
-    for (var change : List.of(new Change.Rename(db, "db"), new Change.SetTags(db, tags(), tags("x")), new Change.Activate(db, true),
-        new Change.ExtendVolume(db, SIZE, WithFileSystem.LEAVE), new Change.ShrinkVolume(db, SIZE), new Change.CompleteCopy(db))) {
+    for (var change :
+        List.of(
+            new Change.Rename(db, "db"),
+            new Change.SetTags(db, tags(), tags("x")),
+            new Change.Activate(db, true),
+            new Change.ExtendVolume(db, SIZE, WithFileSystem.LEAVE),
+            new Change.ShrinkVolume(db, SIZE),
+            new Change.CompleteCopy(db))) {
       assertThat(ceph.apply(change).result()).isEqualTo(Outcome.Result.UNCHANGED);
     }
   }
@@ -113,7 +139,12 @@ class CephPlansTest {
     host.image("rbd/db").watched = true;
 
     assertThatThrownBy(() -> ceph.system().apply(plan, Progress.none())).isInstanceOf(Busy.class);
-    for (var change : List.of(new Change.Trash(db, DAY), new Change.RollBack(db, monday, true, null), new Change.ShrinkVolume(db, MIB), new Change.Trim(db))) {
+    for (var change :
+        List.of(
+            new Change.Trash(db, DAY),
+            new Change.RollBack(db, monday, true, null),
+            new Change.ShrinkVolume(db, MIB),
+            new Change.Trim(db))) {
       expectRefused(change, Busy.class, "10.0.0.7");
     }
     assertThat(ceph.volume(db).open()).isTrue();
@@ -143,7 +174,8 @@ class CephPlansTest {
     assertThat(ceph.volume(monday).name()).isEqualTo("monday");
     ceph.apply(new Change.Trash(monday, DAY.multipliedBy(7)));
     ceph.apply(new Change.Trash(monday, DAY));
-    assertThat(ceph.system().plan(new Change.Trash(monday, DAY.multipliedBy(2))).isEmpty()).isTrue();
+    assertThat(ceph.system().plan(new Change.Trash(monday, DAY.multipliedBy(2))).isEmpty())
+        .isTrue();
     expectRefused(new Change.Purge(monday), Refused.class, "stays in the trash");
 
     now = now.plus(DAY);
@@ -158,19 +190,31 @@ class CephPlansTest {
     host.quotaBytes = MIB;
     host.poolFlags.add("full_quota");
     now = now.plus(DAY);
-    assertThat(ceph.system().usage()).extracting(it -> it.health().state()).containsExactly(Health.State.OUT_OF_SPACE);
-    host.before = line -> assertThat(line).as("would wait").doesNotContain("rmomapkey", "setomapval");
+    assertThat(ceph.system().usage())
+        .extracting(it -> it.health().state())
+        .containsExactly(Health.State.OUT_OF_SPACE);
+    host.before =
+        line -> assertThat(line).as("would wait").doesNotContain("rmomapkey", "setomapval");
 
     expectRefused(new Change.Trash(monday, DAY), OutOfSpace.class, "--now");
     ceph.apply(new Change.Delete(monday));
     ceph.apply(new Change.ExtendPoolData(pool, 2 * MIB));
 
-    assertThat(ceph.system().usage()).extracting(UsageSample::data).containsExactly(new Usage(2 * MIB, MIB));
-    assertThat(ceph.system().details(pool)).containsEntry("quotaBytes", 2 * MIB).containsEntry("nearFullPercent", 85L);
+    assertThat(ceph.system().usage())
+        .extracting(UsageSample::data)
+        .containsExactly(new Usage(2 * MIB, MIB));
+    assertThat(ceph.system().details(pool))
+        .containsEntry("quotaBytes", 2 * MIB)
+        .containsEntry("nearFullPercent", 85L);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"ext4 resize2fs /dev/db", "xfs xfs_growfs -d /mnt/db", "btrfs btrfs filesystem resize max /mnt/db"})
+  @ValueSource(
+      strings = {
+        "ext4 resize2fs /dev/db",
+        "xfs xfs_growfs -d /mnt/db",
+        "btrfs btrfs filesystem resize max /mnt/db"
+      })
   void aMountedFileSystemGrowsWithItsImageAndIsTrimmed(String row) throws StorageFailure {
     var fields = row.split(" ", 2);
     host.mounted.put("db", fields[0]);
@@ -182,21 +226,27 @@ class CephPlansTest {
 
     assertThat(ran).containsSubsequence(fields[1], "fstrim /mnt/db");
     assertThat(ceph.system().plan(new Change.GrowFileSystem(db)).steps()).hasSize(1);
-    assertThat(ceph.volume(db).fileSystem()).isEqualTo(new FileSystem(fields[0], null, "/mnt/db", new Usage(1000, 400)));
+    assertThat(ceph.volume(db).fileSystem())
+        .isEqualTo(new FileSystem(fields[0], null, "/mnt/db", new Usage(1000, 400)));
   }
 
   // --- one instant
 
   private Change snapshotsOf(String... images) {
-    return new Change.CreateSnapshots(IntStream.range(0, images.length).mapToObj(i -> snapshotOf(images[i], "at-once-" + i)).toList());
+    return new Change.CreateSnapshots(
+        IntStream.range(0, images.length)
+            .mapToObj(i -> snapshotOf(images[i], "at-once-" + i))
+            .toList());
   }
 
   private void writeAfterEachSnapshot(String... specs) {
-    host.before = line -> {
-      if (line.contains("create") || line.contains("diff")) {
-        Stream.of(specs).forEach(spec -> host.image(spec).blocks.put(0L, new byte[MemoryCeph.BLOCK]));
-      }
-    };
+    host.before =
+        line -> {
+          if (line.contains("create") || line.contains("diff")) {
+            Stream.of(specs)
+                .forEach(spec -> host.image(spec).blocks.put(0L, new byte[MemoryCeph.BLOCK]));
+          }
+        };
   }
 
   @Test
@@ -206,7 +256,8 @@ class CephPlansTest {
     host.mounted.put("local", "ext4");
     writeAfterEachSnapshot("rbd/db");
 
-    assertThat(ceph.system().plan(change).steps().getFirst().arguments()).containsSequence(Scripts.frozen("/mnt/local"));
+    assertThat(ceph.system().plan(change).steps().getFirst().arguments())
+        .containsSequence(Scripts.frozen("/mnt/local"));
     assertThat(ceph.apply(change).result()).isEqualTo(Outcome.Result.DONE);
   }
 
@@ -215,7 +266,9 @@ class CephPlansTest {
     var change = snapshotsOf(db, ceph.create(pool, "log"));
     writeAfterEachSnapshot("rbd/db", "rbd/log");
 
-    assertThatThrownBy(() -> ceph.apply(change)).isInstanceOf(Busy.class).hasMessageContaining("not of one instant");
+    assertThatThrownBy(() -> ceph.apply(change))
+        .isInstanceOf(Busy.class)
+        .hasMessageContaining("not of one instant");
 
     assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday", "log");
   }
@@ -244,7 +297,9 @@ class CephPlansTest {
   private List<String> seen() throws StorageFailure {
     return ceph.system().outline().volumes().stream()
         .filter(volume -> !volume.name().startsWith("lumeo-before-finish"))
-        .map(it -> (it.name() + it.kind() + it.sizeBytes() + it.tags()).replaceAll("(trash-|run=|origin=)[\\w-]+", ""))
+        .map(it ->
+            (it.name() + it.kind() + it.sizeBytes() + it.tags())
+                .replaceAll("(trash-|run=|origin=)[\\w-]+", ""))
         .toList();
   }
 
@@ -252,11 +307,13 @@ class CephPlansTest {
   private boolean isCut(Change change, int command) throws StorageFailure {
     var plan = ceph.system().plan(change);
     var left = new AtomicInteger(command);
-    host.before = _ -> {
-      if (Files.exists(state.resolve("plans/ceph/" + plan.id() + ".json")) && left.getAndDecrement() == 0) {
-        throw new Died();
-      }
-    };
+    host.before =
+        _ -> {
+          if (Files.exists(state.resolve("plans/ceph/" + plan.id() + ".json"))
+              && left.getAndDecrement() == 0) {
+            throw new Died();
+          }
+        };
     try {
       ceph.system().apply(plan, Progress.none());
       return false;
@@ -266,7 +323,17 @@ class CephPlansTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"create", "clone", "snapshots", "trash", "protect", "delete", "roll back", "complete"})
+  @ValueSource(
+      strings = {
+        "create",
+        "clone",
+        "snapshots",
+        "trash",
+        "protect",
+        "delete",
+        "roll back",
+        "complete"
+      })
   void aPlanThatIsCutAnywhereEndsWholeOrNotAtAll(String kind) throws StorageFailure {
     var folder = state;
     var whole = change(kind);
@@ -281,7 +348,9 @@ class CephPlansTest {
       }
       var outcome = ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none());
 
-      assertThat(seen()).as("cut at %d", command).isEqualTo(outcome.result() == Outcome.Result.DONE ? after : before);
+      assertThat(seen())
+          .as("cut at %d", command)
+          .isEqualTo(outcome.result() == Outcome.Result.DONE ? after : before);
       assertThat(ceph.system().unfinished()).isEmpty();
     }
   }
@@ -293,7 +362,8 @@ class CephPlansTest {
     var cut = ceph.system().unfinished().getFirst();
     assertThatThrownBy(() -> ceph.system().undo(cut, Progress.none())).isInstanceOf(Refused.class);
     host.image("rbd/db").watched = true;
-    assertThatThrownBy(() -> ceph.system().finish(cut, Progress.none())).hasMessageContaining("is in use");
+    assertThatThrownBy(() -> ceph.system().finish(cut, Progress.none()))
+        .hasMessageContaining("is in use");
     host.image("rbd/db").watched = false;
 
     ceph.system().finish(cut, Progress.none());
@@ -303,12 +373,48 @@ class CephPlansTest {
   }
 
   @Test
+  void aShrinkThatWasBegunIsEnded() throws StorageFailure {
+    assertThat(isCut(new Change.ShrinkVolume(db, MIB), 0)).isTrue();
+
+    ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none());
+
+    assertThat(ceph.volume(db).sizeBytes()).isEqualTo(MIB);
+  }
+
+  @Test
+  void anImageThatCannotBeOpenedIsNotGone() throws StorageFailure {
+    assertThat(isCut(new Change.Delete(ceph.create(pool, "half")), 0)).isTrue();
+    host.unreadable = "half";
+    assertThat(ceph.system().outline().warnings())
+        .singleElement()
+        .asString()
+        .contains("cannot open rbd/half");
+
+    ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none());
+
+    host.unreadable = "";
+    assertThat(ceph.paths("rbd")).doesNotContain("half");
+  }
+
+  @Test
+  void aLateRollbackGoesToNoOtherSnapshotOfThatName() throws StorageFailure {
+    assertThat(isCut(new Change.RollBack(db, monday, true, null), 0)).isTrue();
+    ceph.rbd("snap", "rm", "rbd/db@monday");
+    ceph.rbd("snap", "create", "rbd/db@monday");
+
+    assertThatThrownBy(
+            () -> ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none()))
+        .hasMessageContaining("was changed since");
+  }
+
+  @Test
   void aStepThatFailsTakesBackThoseBeforeIt() throws StorageFailure {
-    host.before = line -> {
-      if (line.contains("rename")) {
-        throw new MemoryCeph.Errno(17);
-      }
-    };
+    host.before =
+        line -> {
+          if (line.contains("rename")) {
+            throw new MemoryCeph.Errno(17);
+          }
+        };
 
     assertThatThrownBy(() -> ceph.create(pool, "raced")).isInstanceOf(AlreadyExists.class);
 
@@ -347,9 +453,10 @@ class CephPlansTest {
   @Test
   void anExportThatFailsIsNoRunOfZeroes() throws StorageFailure {
     try (var open = ceph.system().open(monday, List.of(new Extent(0, 512)), false)) {
-      host.before = _ -> {
-        throw new MemoryCeph.Errno(110);
-      };
+      host.before =
+          _ -> {
+            throw new MemoryCeph.Errno(110);
+          };
       assertThatThrownBy(() -> open.read(0, 512)).isInstanceOf(Unreachable.class);
     }
   }
@@ -358,7 +465,8 @@ class CephPlansTest {
   void aCopyIsNotBuiltOnAnImageThatSomebodyWroteTo() throws StorageFailure {
     var first = ceph.make(copyInto(pool, "first", null), pool);
     ceph.apply(new Change.CompleteCopy(first));
-    ceph.write(String.valueOf(ceph.system().details(first).get("rbd")).replace("@first", ""), 0, 4096, 9);
+    ceph.write(
+        String.valueOf(ceph.system().details(first).get("rbd")).replace("@first", ""), 0, 4096, 9);
 
     var second = ceph.make(copyInto(pool, "second", first), first);
 
@@ -368,24 +476,35 @@ class CephPlansTest {
   @Test
   void anInspectionLeavesNothingEvenIfItIsKilled() throws StorageFailure {
     var addresses = new ArrayList<String>();
-    var system = CephDriver.on(host, "ceph", Map.of("user", "lumeo"), state, () -> now, (_, address, _, _) -> {
-      addresses.add(address);
-      return new Inspection(List.of(), List.of());
-    });
+    var system =
+        CephDriver.on(
+            host,
+            "ceph",
+            Map.of("user", "lumeo"),
+            state,
+            () -> now,
+            (_, address, _, _) -> {
+              addresses.add(address);
+              return new Inspection(List.of(), List.of());
+            });
     var request = new InspectionRequest(monday, true, List.of(), Map.of(), List.of(), null);
     system.inspect(request, Progress.none());
     assertThat(addresses).singleElement().asString().startsWith("nbd+unix:");
 
-    host.before = _ -> {
-      if (addresses.size() > 1) {
-        throw new Died();
-      }
-    };
+    host.before =
+        _ -> {
+          if (addresses.size() > 1) {
+            throw new Died();
+          }
+        };
     assertThatThrownBy(() -> system.inspect(request, Progress.none())).isInstanceOf(Died.class);
     host.before = _ -> {};
     system.finish(system.unfinished().getFirst(), Progress.none());
 
     assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday");
-    assertThat(host.ran).filteredOn(command -> command.program().equals("qemu-nbd")).hasSize(2).allMatch(command -> command.arguments().getLast().endsWith(":id=lumeo"));
+    assertThat(host.ran)
+        .filteredOn(command -> command.program().equals("qemu-nbd"))
+        .hasSize(2)
+        .allMatch(command -> command.arguments().getLast().endsWith(":id=lumeo"));
   }
 }

@@ -27,7 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What the driver does, the same on a Ceph in memory and on real ones. The tests share one cluster.
+/// What the driver does, the same on a Ceph in memory and on real ones. The tests share one
+/// cluster.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ChangesSuite {
   private static final String TENANT = "rbd/tenant";
@@ -72,7 +73,8 @@ abstract class ChangesSuite {
     assertThat(ceph.contentOf(snapshot).get(0)).isEqualTo((byte) 7);
 
     ceph.apply(new Change.Delete(snapshot));
-    assertThat(ceph.paths("rbd")).noneMatch(path -> path.contains("mortal") || path.startsWith("lumeo-deleted"));
+    assertThat(ceph.paths("rbd"))
+        .noneMatch(path -> path.contains("mortal") || path.startsWith("lumeo-deleted"));
     assertThat(ceph.contentOf(clone).get(0)).isEqualTo((byte) 7);
   }
 
@@ -111,7 +113,8 @@ abstract class ChangesSuite {
   void protectionIsAHold() throws StorageFailure {
     var snapshot = ceph.snapshot(ceph.create(pool, "golden"), "base");
     ceph.rbd("snap", "protect", "rbd/golden@base");
-    assertThatThrownBy(() -> ceph.apply(new Change.Delete(snapshot))).hasMessageContaining("held by rbd-protect");
+    assertThatThrownBy(() -> ceph.apply(new Change.Delete(snapshot)))
+        .hasMessageContaining("held by rbd-protect");
 
     ceph.apply(new Change.SetTags(snapshot, tags(), tags(Item.PROTECTED)));
     ceph.apply(new Change.Delete(snapshot));
@@ -128,7 +131,8 @@ abstract class ChangesSuite {
     assertThat(OwnTags.trashedUntilIn(trashed.tags())).as("no agent purges it").isEmpty();
 
     ceph.apply(new Change.RestoreFromTrash(trashed.uuid()));
-    assertThatThrownBy(() -> ceph.apply(new Change.Delete(trashed.uuid()))).hasMessageContaining("lumeo.managed");
+    assertThatThrownBy(() -> ceph.apply(new Change.Delete(trashed.uuid())))
+        .hasMessageContaining("lumeo.managed");
 
     ceph.rbd("trash", "mv", TENANT + "/theirs");
     ceph.apply(new Change.Delete(trashed.uuid(), true));
@@ -137,7 +141,11 @@ abstract class ChangesSuite {
 
   @Test
   void severalImagesAreSnapshottedByOnePlan() throws StorageFailure {
-    var change = new Change.CreateSnapshots(List.of(snapshotOf(ceph.create(pool, "data"), "data-1"), snapshotOf(ceph.create(pool, "log"), "log-1")));
+    var change =
+        new Change.CreateSnapshots(
+            List.of(
+                snapshotOf(ceph.create(pool, "data"), "data-1"),
+                snapshotOf(ceph.create(pool, "log"), "log-1")));
 
     ceph.apply(change);
 
@@ -153,20 +161,27 @@ abstract class ChangesSuite {
     var second = ceph.snapshot(image, "costly-2");
     ceph.write("rbd/costly", 4 * MIB, 4096, 3);
 
-    assertThat(ceph.system().snapshotSpace(pool)).contains(new SnapshotSpace(first, 4 * MIB, 4 * MIB), new SnapshotSpace(second, 0, 4 * MIB));
-    assertThat(ceph.system().exclusiveBytes(Set.of(image, first), Progress.none())).isEqualTo(Map.of(image, 4 * MIB, first, 4 * MIB));
+    assertThat(ceph.system().snapshotSpace(pool))
+        .contains(
+            new SnapshotSpace(first, 4 * MIB, 4 * MIB), new SnapshotSpace(second, 0, 4 * MIB));
+    assertThat(ceph.system().exclusiveBytes(Set.of(image, first), Progress.none()))
+        .isEqualTo(Map.of(image, 4 * MIB, first, 4 * MIB));
   }
 
   // --- copies
 
-  private Copied copy(String snapshot, String to, String name, Progress progress) throws StorageFailure {
-    var copier = new SnapshotCopier(ceph.system(), ceph.system(), (_, change) -> ceph.apply(change));
+  private Copied copy(String snapshot, String to, String name, Progress progress)
+      throws StorageFailure {
+    var copier =
+        new SnapshotCopier(ceph.system(), ceph.system(), (_, change) -> ceph.apply(change));
     return copier.copy(new CopyRequest(snapshot, to, name, tags(), "copy"), progress);
   }
 
   private Copied expectCopied(String snapshot, String to, String name) throws StorageFailure {
     var copied = copy(snapshot, to, name, Progress.none());
-    assertThat(ceph.contentOf(copied.volume()).mismatch(ceph.contentOf(snapshot))).as("where %s differs", name).isEqualTo(-1);
+    assertThat(ceph.contentOf(copied.volume()).mismatch(ceph.contentOf(snapshot)))
+        .as("where %s differs", name)
+        .isEqualTo(-1);
     return copied;
   }
 
@@ -184,7 +199,8 @@ abstract class ChangesSuite {
     var second = expectCopied(ceph.snapshot(image, "source-2"), tenant, "copy-2");
 
     assertThat(second.carriedBytes()).isEqualTo(8192);
-    var holder = String.valueOf(ceph.system().details(first.volume()).get("rbd")).replaceAll(".*/|@.*", "");
+    var holder =
+        String.valueOf(ceph.system().details(first.volume()).get("rbd")).replaceAll(".*/|@.*", "");
     assertThat(ceph.paths(TENANT)).contains(holder + "@copy-1", holder + "@copy-2");
     assertThat(ceph.system().outline().volumes()).extracting(Volume::name).doesNotContain(holder);
 
@@ -231,7 +247,8 @@ abstract class ChangesSuite {
             return done > 0;
           }
         };
-    assertThatThrownBy(() -> copy(snapshot, tenant, "begun", stopping)).isInstanceOf(Cancelled.class);
+    assertThatThrownBy(() -> copy(snapshot, tenant, "begun", stopping))
+        .isInstanceOf(Cancelled.class);
     var begun = ceph.volume(TENANT + "/begun");
     assertThat(begun.isSnapshot()).isFalse();
 

@@ -33,8 +33,11 @@ record Client(StorageSystem system, CephClient other) {
   static final long SIZE = 12 * MIB;
 
   /// The driver and others on one host.
-  static Client of(Commands host, Map<String, String> options, Path state, InstantSource clock) throws StorageFailure {
-    return new Client(CephDriver.on(host, "ceph", options, state, clock, FileSystemInspector.NONE), new CephClient(host, CephSettings.of("ceph", options)));
+  static Client of(Commands host, Map<String, String> options, Path state, InstantSource clock)
+      throws StorageFailure {
+    return new Client(
+        CephDriver.on(host, "ceph", options, state, clock, FileSystemInspector.NONE),
+        new CephClient(host, CephSettings.of("ceph", options)));
   }
 
   static SortedSet<String> tags(String... tags) {
@@ -51,7 +54,10 @@ record Client(StorageSystem system, CephClient other) {
 
   /// The uuid of what a change makes from `source`.
   String make(Change change, String source) throws StorageFailure {
-    return apply(change).volumes().stream().filter(uuid -> !uuid.equals(source)).findFirst().orElseThrow();
+    return apply(change).volumes().stream()
+        .filter(uuid -> !uuid.equals(source))
+        .findFirst()
+        .orElseThrow();
   }
 
   String pool(String name) throws StorageFailure {
@@ -67,7 +73,10 @@ record Client(StorageSystem system, CephClient other) {
   }
 
   Volume volume(String nameOrUuid) throws StorageFailure {
-    return system.inventory().volume(nameOrUuid).orElseThrow(() -> new AssertionError("no " + nameOrUuid));
+    return system
+        .inventory()
+        .volume(nameOrUuid)
+        .orElseThrow(() -> new AssertionError("no " + nameOrUuid));
   }
 
   String rbd(String... arguments) throws StorageFailure {
@@ -78,7 +87,9 @@ record Client(StorageSystem system, CephClient other) {
   List<String> paths(String namespace) throws StorageFailure {
     var paths = new ArrayList<String>();
     for (var row : other.ask(other.rbd("ls", "--long", namespace)).each()) {
-      paths.add(row.at("image").text() + (row.at("snapshot").isThere() ? "@" + row.at("snapshot").text() : ""));
+      paths.add(
+          row.at("image").text()
+              + (row.at("snapshot").isThere() ? "@" + row.at("snapshot").text() : ""));
     }
     return paths;
   }
@@ -87,14 +98,23 @@ record Client(StorageSystem system, CephClient other) {
   void write(String spec, long offset, int lengthBytes, int value) throws StorageFailure {
     var data = new byte[value == 0 ? 0 : lengthBytes];
     Arrays.fill(data, (byte) value);
-    var diff = ByteBuffer.allocate(32 + data.length).order(ByteOrder.LITTLE_ENDIAN).put("rbd diff v1\n".getBytes(UTF_8));
-    diff.put((byte) (value == 0 ? 'z' : 'w')).putLong(offset).putLong(lengthBytes).put(data).put((byte) 'e');
-    other.expectSuccess(Command.of(other.rbd("import-diff", "--no-progress", "-", spec)).reading(diff.flip()));
+    var diff =
+        ByteBuffer.allocate(32 + data.length)
+            .order(ByteOrder.LITTLE_ENDIAN)
+            .put("rbd diff v1\n".getBytes(UTF_8));
+    diff.put((byte) (value == 0 ? 'z' : 'w'))
+        .putLong(offset)
+        .putLong(lengthBytes)
+        .put(data)
+        .put((byte) 'e');
+    other.expectSuccess(
+        Command.of(other.rbd("import-diff", "--no-progress", "-", spec)).reading(diff.flip()));
   }
 
   /// All of it, by another program than the driver uses.
   ByteBuffer content(String spec) throws StorageFailure {
-    return ByteBuffer.wrap(rbd("export", "--no-progress", spec, "-").getBytes(StandardCharsets.ISO_8859_1));
+    return ByteBuffer.wrap(
+        rbd("export", "--no-progress", spec, "-").getBytes(StandardCharsets.ISO_8859_1));
   }
 
   ByteBuffer contentOf(String uuid) throws StorageFailure {
@@ -102,6 +122,8 @@ record Client(StorageSystem system, CephClient other) {
   }
 
   List<Symptom> symptoms() throws StorageFailure {
-    return system.diagnose(inventory -> new Advisor(inventory, system::preview, List.of())).symptoms();
+    return system
+        .diagnose(inventory -> new Advisor(inventory, system::preview, List.of()))
+        .symptoms();
   }
 }

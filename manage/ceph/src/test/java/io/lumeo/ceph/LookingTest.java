@@ -35,7 +35,9 @@ class LookingTest {
   @BeforeEach
   void begin(@TempDir Path folder) throws StorageFailure {
     state = folder;
-    ceph = Client.of(host, Map.of(), folder, InstantSource.fixed(Instant.parse("2026-03-01T00:00:00Z")));
+    ceph =
+        Client.of(
+            host, Map.of(), folder, InstantSource.fixed(Instant.parse("2026-03-01T00:00:00Z")));
   }
 
   private int processesOfALook() throws StorageFailure {
@@ -61,22 +63,43 @@ class LookingTest {
   }
 
   private void warn(String code, String summary, boolean muted) {
-    host.checks.put(code, Map.of("summary", Map.of("message", summary), "detail", List.of(Map.of("message", "in detail")), "muted", muted));
+    host.checks.put(
+        code,
+        Map.of(
+            "summary",
+            Map.of("message", summary),
+            "detail",
+            List.of(Map.of("message", "in detail")),
+            "muted",
+            muted));
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"OSD_NEARFULL DISK_NEARLY_FULL", "OSD_DOWN NODE_DOWN", "MON_DOWN NODE_DOWN", "PG_AVAILABILITY DATA_UNAVAILABLE", "PG_BACKFILL_FULL REPLICAS_MISSING",
-      "PG_DAMAGED REPLICA_DAMAGED", "SLOW_OPS CLUSTER_SLOW", "MON_CLOCK_SKEW CLOCKS_DIFFER", "OSD_FLAGS FLAG_LEFT_SET", "OF_A_LATER_RELEASE TOOL_WARNING"})
+  @ValueSource(
+      strings = {
+        "OSD_NEARFULL DISK_NEARLY_FULL",
+        "OSD_DOWN NODE_DOWN",
+        "MON_DOWN NODE_DOWN",
+        "PG_AVAILABILITY DATA_UNAVAILABLE",
+        "PG_BACKFILL_FULL REPLICAS_MISSING",
+        "PG_DAMAGED REPLICA_DAMAGED",
+        "SLOW_OPS CLUSTER_SLOW",
+        "MON_CLOCK_SKEW CLOCKS_DIFFER",
+        "OSD_FLAGS FLAG_LEFT_SET",
+        "OF_A_LATER_RELEASE TOOL_WARNING"
+      })
   void aHealthCheckIsToldInCephsWordsWithACommand(String row) throws StorageFailure {
     var fields = row.split(" ", 2);
     warn(fields[0], "so it says", false);
     warn("MUTED", "nobody wants to hear it", true);
 
-    assertThat(ceph.symptoms()).singleElement().satisfies(symptom -> {
-      assertThat(symptom.trouble()).isEqualTo(Trouble.valueOf(fields[1]));
-      assertThat(symptom.detail()).isEqualTo("so it says; in detail");
-      assertThat(symptom.advice().getFirst().text()).startsWith("ceph ");
-    });
+    assertThat(ceph.symptoms())
+        .singleElement()
+        .satisfies(symptom -> {
+          assertThat(symptom.trouble()).isEqualTo(Trouble.valueOf(fields[1]));
+          assertThat(symptom.detail()).isEqualTo("so it says; in detail");
+          assertThat(symptom.advice().getFirst().text()).startsWith("ceph ");
+        });
   }
 
   @Test
@@ -90,16 +113,25 @@ class LookingTest {
     host.image("rbd/busy").watched = true;
     ceph.write("rbd/busy", 0, 4096, 1);
     ceph.rbd("snap", "create", "rbd/busy@old");
-    assertThat(ceph.symptoms()).extracting(Symptom::trouble).doesNotContain(Trouble.SNAPSHOTS_HOLD_SPACE);
+    assertThat(ceph.symptoms())
+        .extracting(Symptom::trouble)
+        .doesNotContain(Trouble.SNAPSHOTS_HOLD_SPACE);
     ceph.write("rbd/busy", 0, 4096, 2);
 
     var symptoms = ceph.symptoms();
 
-    assertThat(symptoms).extracting(Symptom::trouble, Symptom::object).containsExactly(
-        tuple(Trouble.FLAG_LEFT_SET, "noout"), tuple(Trouble.FLAG_LEFT_SET, "pause"), tuple(Trouble.VERSIONS_MIXED, "ceph"),
-        tuple(Trouble.TOO_FEW_REPLICAS, "rbd"), tuple(Trouble.SNAPSHOTS_HOLD_SPACE, "rbd/busy"), tuple(Trouble.VOLUME_UNUSED, "rbd/forgotten"));
+    assertThat(symptoms)
+        .extracting(Symptom::trouble, Symptom::object)
+        .containsExactly(
+            tuple(Trouble.FLAG_LEFT_SET, "noout"),
+            tuple(Trouble.FLAG_LEFT_SET, "pause"),
+            tuple(Trouble.VERSIONS_MIXED, "ceph"),
+            tuple(Trouble.TOO_FEW_REPLICAS, "rbd"),
+            tuple(Trouble.SNAPSHOTS_HOLD_SPACE, "rbd/busy"),
+            tuple(Trouble.VOLUME_UNUSED, "rbd/forgotten"));
     assertThat(symptoms.getFirst().advice().getFirst().text()).endsWith("ceph osd unset noout");
-    assertThat(symptoms.get(2).detail()).endsWith("1 × 18.2.7 reef (stable), 5 × 16.2.15 pacific (stable)");
+    assertThat(symptoms.get(2).detail())
+        .endsWith("1 × 18.2.7 reef (stable), 5 × 16.2.15 pacific (stable)");
   }
 
   @Test
@@ -110,7 +142,10 @@ class LookingTest {
     var omap = Objects.requireNonNull(host.omaps.get(""));
     omap.put(omap.firstKey(), "{\"tags\":");
 
-    assertThat(ceph.system().inventory().warnings()).singleElement().asString().contains("cannot be read");
+    assertThat(ceph.system().inventory().warnings())
+        .singleElement()
+        .asString()
+        .contains("cannot be read");
     assertThat(ceph.volume("rbd/hit").can(Capability.TRASH)).isFalse();
     assertThat(ceph.volume(spared).can(Capability.TRASH)).isTrue();
   }
@@ -118,25 +153,37 @@ class LookingTest {
   @Test
   void aKeyIsInNoMessage() throws StorageFailure {
     for (var option : List.of("keyring", "user", "conf")) {
-      assertThatThrownBy(() -> new CephDriver().open("ceph", Map.of(option, KEY), state, InstantSource.system()))
-          .isInstanceOf(InvalidArgument.class).hasMessageContaining(option).hasMessageNotContaining(KEY);
+      assertThatThrownBy(() ->
+              new CephDriver().open("ceph", Map.of(option, KEY), state, InstantSource.system()))
+          .isInstanceOf(InvalidArgument.class)
+          .hasMessageContaining(option)
+          .hasMessageNotContaining(KEY);
     }
-    var quoting = ScriptedCommands.answering(_ -> ScriptedCommands.failure(1, "[errno 13] cannot parse: key = " + KEY));
+    var quoting =
+        ScriptedCommands.answering(
+            _ -> ScriptedCommands.failure(1, "[errno 13] cannot parse: key = " + KEY));
     var system = Client.of(quoting, Map.of(), state, InstantSource.system()).system();
     assertThatThrownBy(system::inventory).isInstanceOf(Denied.class).hasMessageNotContaining(KEY);
   }
 
   @Test
   void adviceNamesTheHostAndTheUser() throws StorageFailure {
-    var settings = CephSettings.of("ceph", Map.of("client", "me@mon1", "privileges", "sudo", "user", "lumeo"));
+    var settings =
+        CephSettings.of("ceph", Map.of("client", "me@mon1", "privileges", "sudo", "user", "lumeo"));
 
-    assertThat(new CephClient(settings.commands(), settings).typed("ceph", "status")).isEqualTo("ssh me@mon1 sudo ceph --id lumeo status");
+    assertThat(new CephClient(settings.commands(), settings).typed("ceph", "status"))
+        .isEqualTo("ssh me@mon1 sudo ceph --id lumeo status");
     assertThat(settings.commands().host()).isEqualTo("me@mon1");
   }
 
   @Test
   void anAnswerThatIsNotUnderstoodIsNoEmptyCluster() throws StorageFailure {
-    var odd = Client.of(ScriptedCommands.answering(_ -> ScriptedCommands.success("{}")), Map.of(), state, InstantSource.system());
+    var odd =
+        Client.of(
+            ScriptedCommands.answering(_ -> ScriptedCommands.success("{}")),
+            Map.of(),
+            state,
+            InstantSource.system());
     assertThatThrownBy(odd.system()::inventory).hasMessageContaining("not understood at '.fsid'");
 
     var mistyped = Client.of(host, Map.of("pools", "rbd, vsm"), state, InstantSource.system());

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -27,16 +28,29 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/// A host with Ceph's programs and a cluster of one pool, `rbd`, all in memory. [ChangesSuite] holds
-/// it to what the real one does.
+/// A host with Ceph's programs and a cluster of one pool, `rbd`, all in memory. [ChangesSuite]
+/// holds it to what the real one does.
 final class MemoryCeph implements Commands {
   static final int BLOCK = 4096;
   static final long OBJECT = 4 << 20;
   static final String LONG_AGO = "Thu Jan  1 10:00:00 2015";
 
-  private static final Set<String> WITH_VALUE = Set.of("--conf", "--id", "--keyring", "--format", "--pool", "--namespace", "--image-id", "--size", "--image", "--sparse-size", "--device-type");
+  private static final Set<String> WITH_VALUE =
+      Set.of(
+          "--conf",
+          "--id",
+          "--keyring",
+          "--format",
+          "--pool",
+          "--namespace",
+          "--image-id",
+          "--size",
+          "--image",
+          "--sparse-size",
+          "--device-type");
 
-  /// An image or a snapshot. Blocks are never changed, so equal references mean "not written since".
+  /// An image or a snapshot. Blocks are never changed, so equal references mean "not written
+  /// since".
   static final class Content {
     final long id;
     String name;
@@ -60,12 +74,18 @@ final class MemoryCeph implements Commands {
   final Set<String> poolFlags = new TreeSet<>();
   final Set<String> flags = new TreeSet<>();
   final Map<String, Object> checks = new TreeMap<>();
-  final Map<String, Object> versions = new TreeMap<>(Map.of("ceph version 16.2.15 (618f4408) pacific (stable)", 5));
+  final Map<String, Object> versions =
+      new TreeMap<>(Map.of("ceph version 16.2.15 (618f4408) pacific (stable)", 5));
 
-  /// The types of the file systems on the images that are mapped. Each is `/dev/NAME` at `/mnt/NAME`.
+  /// The types of the file systems on the images that are mapped. Each is `/dev/NAME` at
+  /// `/mnt/NAME`.
   final Map<String, String> mounted = new TreeMap<>();
 
   final Map<String, TreeMap<String, String>> omaps = new TreeMap<>(Map.of("", new TreeMap<>()));
+
+  /// The name of an image that a long listing complains of and leaves out.
+  String unreadable = "";
+
   long quotaBytes;
   int replicas = 3;
 
@@ -96,6 +116,17 @@ final class MemoryCeph implements Commands {
     try {
       var input = command.input() == null ? ByteBuffer.allocate(0) : command.input().duplicate();
       var answer = answer(command.arguments(), input);
+      if (!unreadable.isEmpty()
+          && command.arguments().contains("--long")
+          && Json.text(answer(List.of("rbd", "ls", "rbd"), input))
+              .contains('"' + unreadable + '"')) {
+        return new CommandResult(
+            0,
+            Json.text(answer),
+            "rbd: error opening %s: (2) No such file or directory".formatted(unreadable),
+            Duration.ZERO,
+            false);
+      }
       if (answer instanceof byte[] bytes && command.streams().sink() != null) {
         for (var rest = ByteBuffer.wrap(bytes); rest.hasRemaining(); ) {
           command.streams().sink().write(rest);
@@ -109,7 +140,8 @@ final class MemoryCeph implements Commands {
             default -> Json.text(answer);
           });
     } catch (Errno e) {
-      return ScriptedCommands.failure(e.number, "rbd: it failed: (%d) as errno says".formatted(e.number));
+      return ScriptedCommands.failure(
+          e.number, "rbd: it failed: (%d) as errno says".formatted(e.number));
     } catch (IOException _) {
       return ScriptedCommands.failure(141, "");
     }
@@ -123,22 +155,45 @@ final class MemoryCeph implements Commands {
       var word = each.next();
       if (word.startsWith("--")) {
         var pair = word.split("=", 2);
-        options.put(pair[0], pair.length > 1 ? pair[1] : WITH_VALUE.contains(word) ? each.next() : "");
+        options.put(
+            pair[0], pair.length > 1 ? pair[1] : WITH_VALUE.contains(word) ? each.next() : "");
       } else {
         words.add(word);
       }
     }
     return switch (words.removeFirst()) {
       case "rbd" -> rbd(words, options, input);
-      case "rados" -> rados(words, Objects.requireNonNull(omaps.get(options.getOrDefault("--namespace", ""))));
+      case "rados" ->
+          rados(words, Objects.requireNonNull(omaps.get(options.getOrDefault("--namespace", ""))));
       case "ceph" -> ceph(words);
       case "sh" -> script(line, input);
-      case "xargs" -> {
-        UTF_8.decode(input).toString().lines().forEach(spec -> answer(Stream.concat(line.stream().skip(3), Stream.of(spec)).toList(), input));
+      case "timeout" -> {
+        for (var more = UTF_8.decode(input).toString().lines().iterator(); more.hasNext(); ) {
+          answer(
+              Stream.concat(
+                      line.stream().skip(line.indexOf("rbd")), Stream.of(more.next(), more.next()))
+                  .toList(),
+              input);
+        }
         yield "";
       }
-      case "findmnt" -> Map.of("filesystems", mounted.entrySet().stream()
-          .map(it -> Map.of("source", "/dev/" + it.getKey(), "target", "/mnt/" + it.getKey(), "fstype", it.getValue(), "size", 1000, "used", 400)).toList());
+      case "findmnt" ->
+          Map.of(
+              "filesystems",
+              mounted.entrySet().stream()
+                  .map(it ->
+                      Map.of(
+                          "source",
+                          "/dev/" + it.getKey(),
+                          "target",
+                          "/mnt/" + it.getKey(),
+                          "fstype",
+                          it.getValue(),
+                          "size",
+                          1000,
+                          "used",
+                          400))
+                  .toList());
       default -> "";
     };
   }
@@ -155,17 +210,52 @@ final class MemoryCeph implements Commands {
       if (image.blocks.subMap(object, object + OBJECT).isEmpty()) {
         digest.add(ByteBuffer.allocate(1));
       }
-      digest.add(ByteBuffer.wrap(read(image, object + Long.parseLong(fields[3]), Integer.parseInt(fields[4]))));
+      digest.add(
+          ByteBuffer.wrap(
+              read(image, object + Long.parseLong(fields[3]), Integer.parseInt(fields[4]))));
     }
     return HexFormat.of().formatHex(digest.end()) + "  -\n";
   }
 
   private Object ceph(List<String> words) {
     return switch (String.join(" ", words.subList(0, Math.min(2, words.size())))) {
-      case "osd dump" -> Map.of("fsid", "f", "epoch", ids, "flags", String.join(",", flags), "nearfull_ratio", 0.85, "full_ratio", 0.95,
-          "pools", List.of(Map.of("pool", 1, "pool_name", "rbd", "type", 1, "size", replicas, "min_size", replicas - 1, "quota_max_bytes", quotaBytes,
-              "quota_max_objects", 0, "flags_names", String.join(",", poolFlags), "application_metadata", Map.of("rbd", Map.of()))));
-      case "df" -> Map.of("pools", List.of(Map.of("id", 1, "stats", Map.of("stored", 1 << 20, "max_avail", 1L << 32))));
+      case "osd dump" ->
+          Map.of(
+              "fsid",
+              "f",
+              "epoch",
+              ids,
+              "flags",
+              String.join(",", flags),
+              "nearfull_ratio",
+              0.85,
+              "full_ratio",
+              0.95,
+              "pools",
+              List.of(
+                  Map.of(
+                      "pool",
+                      1,
+                      "pool_name",
+                      "rbd",
+                      "type",
+                      1,
+                      "size",
+                      replicas,
+                      "min_size",
+                      replicas - 1,
+                      "quota_max_bytes",
+                      quotaBytes,
+                      "quota_max_objects",
+                      0,
+                      "flags_names",
+                      String.join(",", poolFlags),
+                      "application_metadata",
+                      Map.of("rbd", Map.of()))));
+      case "df" ->
+          Map.of(
+              "pools",
+              List.of(Map.of("id", 1, "stats", Map.of("stored", 1 << 20, "max_avail", 1L << 32))));
       case "health detail" -> Map.of("checks", checks);
       case "versions" -> Map.of("overall", versions);
       case "osd pool" -> {
@@ -187,7 +277,11 @@ final class MemoryCeph implements Commands {
       var bytes = value.getBytes(UTF_8);
       dump.append(key).append("\nvalue (").append(bytes.length).append(" bytes) :\n");
       for (int at = 0; at < bytes.length; at += 16) {
-        dump.append(HexFormat.of().toHexDigits(at)).append("  ").append(HexFormat.ofDelimiter(" ").formatHex(bytes, at, Math.min(at + 16, bytes.length))).append("  |.|\n");
+        dump.append(HexFormat.of().toHexDigits(at))
+            .append("  ")
+            .append(
+                HexFormat.ofDelimiter(" ").formatHex(bytes, at, Math.min(at + 16, bytes.length)))
+            .append("  |.|\n");
       }
       dump.append(HexFormat.of().toHexDigits(bytes.length)).append("\n\n");
     });
@@ -201,18 +295,61 @@ final class MemoryCeph implements Commands {
     }
     var spec = words.stream().filter(word -> !word.equals("-")).findFirst().orElse("");
     return switch (verb) {
-      case "namespace ls" -> omaps.keySet().stream().skip(1).map(name -> Map.of("name", name)).toList();
+      case "namespace ls" ->
+          omaps.keySet().stream().skip(1).map(name -> Map.of("name", name)).toList();
       case "device list" -> {
         require(!options.containsKey("--device-type"), 22);
-        yield mounted.keySet().stream().map(name -> Map.of("pool", "rbd", "namespace", "", "name", name, "snap", "-", "device", "/dev/" + name)).toList();
+        yield mounted.keySet().stream()
+            .map(name ->
+                Map.of(
+                    "pool",
+                    "rbd",
+                    "namespace",
+                    "",
+                    "name",
+                    name,
+                    "snap",
+                    "-",
+                    "device",
+                    "/dev/" + name))
+            .toList();
       }
-      case "ls" -> in(namespace(spec + "/"), false).flatMap(MemoryCeph::rows).toList();
-      case "trash ls" -> in(namespace(spec + "/"), true).map(it -> Map.of("id", id(it), "name", it.name)).toList();
-      case "du" -> Map.of("images", in(options.getOrDefault("--namespace", ""), false).flatMap(MemoryCeph::sizes).toList());
-      case "info" -> info(spec.isEmpty() ? byId(options.getOrDefault("--image-id", "")) : image(spec));
-      case "status" -> Map.of("watchers", image(spec).watched ? List.of(Map.of("address", "10.0.0.7:0/1")) : List.of());
-      case "snap ls" -> image(spec).snapshots.stream().map(it -> Map.of("id", it.id, "name", it.name, "timestamp", LONG_AGO)).toList();
-      case "diff" -> diff(spec, options).stream().map(it -> Map.of("offset", it.offset(), "length", it.lengthBytes(), "exists", "" + (it.kind() == ChangedExtent.Kind.WRITTEN))).toList();
+      case "ls" ->
+          options.containsKey("--long")
+              ? in(namespace(spec + "/"), false)
+                  .filter(it -> !it.name.equals(unreadable))
+                  .flatMap(MemoryCeph::rows)
+                  .toList()
+              : in(namespace(spec + "/"), false).map(it -> it.name).toList();
+      case "trash ls" ->
+          in(namespace(spec + "/"), true).map(it -> Map.of("id", id(it), "name", it.name)).toList();
+      case "du" ->
+          Map.of(
+              "images",
+              in(options.getOrDefault("--namespace", ""), false)
+                  .flatMap(MemoryCeph::sizes)
+                  .toList());
+      case "info" ->
+          info(spec.isEmpty() ? byId(options.getOrDefault("--image-id", "")) : image(spec));
+      case "status" ->
+          Map.of(
+              "watchers",
+              image(spec).watched ? List.of(Map.of("address", "10.0.0.7:0/1")) : List.of());
+      case "snap ls" ->
+          image(spec).snapshots.stream()
+              .map(it -> Map.of("id", it.id, "name", it.name, "timestamp", LONG_AGO))
+              .toList();
+      case "diff" ->
+          diff(spec, options).stream()
+              .map(it ->
+                  Map.of(
+                      "offset",
+                      it.offset(),
+                      "length",
+                      it.lengthBytes(),
+                      "exists",
+                      "" + (it.kind() == ChangedExtent.Kind.WRITTEN)))
+              .toList();
       case "export" -> read(find(spec), 0, (int) find(spec).sizeBytes);
       case "export-diff" -> export(find(spec), diff(spec, options));
       default -> {
@@ -222,7 +359,8 @@ final class MemoryCeph implements Commands {
     };
   }
 
-  private void change(String verb, String spec, String target, Map<String, String> options, ByteBuffer input) {
+  private void change(
+      String verb, String spec, String target, Map<String, String> options, ByteBuffer input) {
     long size = Long.parseLong(options.getOrDefault("--size", "0").replace("B", ""));
     switch (verb) {
       case "namespace create" -> omaps.put(namespace(spec + "/"), new TreeMap<>());
@@ -241,7 +379,8 @@ final class MemoryCeph implements Commands {
         image.snapshots.add(snapshot);
       }
       case "rename", "snap rename" -> {
-        var siblings = spec.contains("@") ? image(spec).snapshots.stream() : in(namespace(spec), false);
+        var siblings =
+            spec.contains("@") ? image(spec).snapshots.stream() : in(namespace(spec), false);
         require(siblings.noneMatch(it -> it.name.equals(last(target))), 17);
         find(spec).name = last(target);
       }
@@ -264,7 +403,8 @@ final class MemoryCeph implements Commands {
         image(spec).sizeBytes = size;
         image(spec).blocks.tailMap(size).clear();
       }
-      case "sparsify" -> image(spec).blocks.values().removeIf(block -> Arrays.equals(block, new byte[BLOCK]));
+      case "sparsify" ->
+          image(spec).blocks.values().removeIf(block -> Arrays.equals(block, new byte[BLOCK]));
       case "import-diff" -> receive(image(spec), input.order(ByteOrder.LITTLE_ENDIAN));
       case "trash mv" -> image(spec).inTrash = true;
       case "trash rm" -> images.remove(byId(last(spec)));
@@ -303,15 +443,26 @@ final class MemoryCeph implements Commands {
 
   synchronized Content image(String spec) {
     var name = last(spec.replaceFirst("@.*", ""));
-    return in(namespace(spec), false).filter(it -> it.name.equals(name)).findFirst().orElseThrow(() -> new Errno(2));
+    return in(namespace(spec), false)
+        .filter(it -> it.name.equals(name))
+        .findFirst()
+        .orElseThrow(() -> new Errno(2));
   }
 
   private Content byId(String id) {
-    return images.stream().filter(it -> id(it).equals(id)).findFirst().orElseThrow(() -> new Errno(2));
+    return images.stream()
+        .filter(it -> id(it).equals(id))
+        .findFirst()
+        .orElseThrow(() -> new Errno(2));
   }
 
   private Content find(String spec) {
-    return spec.contains("@") ? image(spec).snapshots.stream().filter(it -> it.name.equals(last(spec))).findFirst().orElseThrow(() -> new Errno(2)) : image(spec);
+    return spec.contains("@")
+        ? image(spec).snapshots.stream()
+            .filter(it -> it.name.equals(last(spec)))
+            .findFirst()
+            .orElseThrow(() -> new Errno(2))
+        : image(spec);
   }
 
   private Content add(String spec, long sizeBytes) {
@@ -325,63 +476,132 @@ final class MemoryCeph implements Commands {
   // --- answers
 
   private static Stream<Map<String, Object>> rows(Content image) {
-    var head = new HashMap<String, Object>(Map.of("image", image.name, "id", id(image), "size", image.sizeBytes, "format", 2));
+    var head =
+        new HashMap<String, Object>(
+            Map.of("image", image.name, "id", id(image), "size", image.sizeBytes, "format", 2));
     if (!image.parent.isEmpty()) {
-      head.put("parent", Map.of("pool", "rbd", "pool_namespace", namespace(image.parent), "image", last(image.parent.replaceFirst("@.*", "")), "snapshot", last(image.parent)));
+      head.put(
+          "parent",
+          Map.of(
+              "pool",
+              "rbd",
+              "pool_namespace",
+              namespace(image.parent),
+              "image",
+              last(image.parent.replaceFirst("@.*", "")),
+              "snapshot",
+              last(image.parent)));
     }
     if (image.watched) {
       head.put("lock_type", "exclusive");
     }
-    return Stream.concat(Stream.of(head), image.snapshots.stream()
-        .map(it -> Map.<String, Object>of("image", image.name, "snapshot", it.name, "snapshot_id", it.id, "size", it.sizeBytes, "protected", "" + it.isProtected)));
+    return Stream.concat(
+        Stream.of(head),
+        image.snapshots.stream()
+            .map(it ->
+                Map.<String, Object>of(
+                    "image",
+                    image.name,
+                    "snapshot",
+                    it.name,
+                    "snapshot_id",
+                    it.id,
+                    "size",
+                    it.sizeBytes,
+                    "protected",
+                    "" + it.isProtected)));
   }
 
   private static Stream<Map<String, Object>> sizes(Content image) {
     var rows = new ArrayList<Map<String, Object>>();
     var before = new TreeMap<Long, byte[]>();
     for (var it : Stream.concat(image.snapshots.stream(), Stream.of(image)).toList()) {
-      long used = changes(before, it, OBJECT).stream().filter(change -> change.kind() == ChangedExtent.Kind.WRITTEN).mapToLong(ChangedExtent::lengthBytes).sum();
-      rows.add(it == image ? Map.of("id", id(image), "used_size", used) : Map.of("id", id(image), "snapshot_id", it.id, "used_size", used));
+      long used =
+          changes(before, it, OBJECT).stream()
+              .filter(change -> change.kind() == ChangedExtent.Kind.WRITTEN)
+              .mapToLong(ChangedExtent::lengthBytes)
+              .sum();
+      rows.add(
+          it == image
+              ? Map.of("id", id(image), "used_size", used)
+              : Map.of("id", id(image), "snapshot_id", it.id, "used_size", used));
       before = it.blocks;
     }
     return rows.stream();
   }
 
   private static Map<String, Object> info(Content image) {
-    return Map.of("id", id(image), "size", image.sizeBytes, "object_size", OBJECT, "block_name_prefix", "rbd_data." + id(image),
-        "features", List.of("layering"), "access_timestamp", LONG_AGO, "modify_timestamp", LONG_AGO);
+    return Map.of(
+        "id",
+        id(image),
+        "size",
+        image.sizeBytes,
+        "object_size",
+        OBJECT,
+        "block_name_prefix",
+        "rbd_data." + id(image),
+        "features",
+        List.of("layering"),
+        "access_timestamp",
+        LONG_AGO,
+        "modify_timestamp",
+        LONG_AGO);
   }
 
   // --- bytes
 
   private List<ChangedExtent> diff(String spec, Map<String, String> options) {
     var since = options.get("--from-snap");
-    var base = since == null ? new TreeMap<Long, byte[]>() : find(spec.replaceFirst("@.*", "") + "@" + since).blocks;
+    var base =
+        since == null
+            ? new TreeMap<Long, byte[]>()
+            : find(spec.replaceFirst("@.*", "") + "@" + since).blocks;
     return changes(base, find(spec), options.containsKey("--whole-object") ? OBJECT : BLOCK);
   }
 
-  private static List<ChangedExtent> changes(TreeMap<Long, byte[]> base, Content now, long unitBytes) {
+  private static List<ChangedExtent> changes(
+      TreeMap<Long, byte[]> base, Content now, long unitBytes) {
     return Stream.concat(base.keySet().stream(), now.blocks.keySet().stream())
         .filter(at -> at < now.sizeBytes && base.get(at) != now.blocks.get(at))
         .map(at -> at / unitBytes * unitBytes)
         .distinct()
         .sorted()
-        .map(at -> new ChangedExtent(at, Math.min(unitBytes, now.sizeBytes - at), now.blocks.subMap(at, at + unitBytes).isEmpty() ? ChangedExtent.Kind.EMPTIED : ChangedExtent.Kind.WRITTEN))
+        .map(at ->
+            new ChangedExtent(
+                at,
+                Math.min(unitBytes, now.sizeBytes - at),
+                now.blocks.subMap(at, at + unitBytes).isEmpty()
+                    ? ChangedExtent.Kind.EMPTIED
+                    : ChangedExtent.Kind.WRITTEN))
         .toList();
   }
 
   private static byte[] read(Content content, long offset, int lengthBytes) {
     var bytes = new byte[lengthBytes];
-    content.blocks.subMap(offset / BLOCK * BLOCK, offset + lengthBytes).forEach((at, block) -> {
-      long from = Math.max(at, offset);
-      System.arraycopy(block, (int) (from - at), bytes, (int) (from - offset), (int) (Math.min(at + BLOCK, offset + lengthBytes) - from));
-    });
+    content
+        .blocks
+        .subMap(offset / BLOCK * BLOCK, offset + lengthBytes)
+        .forEach((at, block) -> {
+          long from = Math.max(at, offset);
+          System.arraycopy(
+              block,
+              (int) (from - at),
+              bytes,
+              (int) (from - offset),
+              (int) (Math.min(at + BLOCK, offset + lengthBytes) - from));
+        });
     return bytes;
   }
 
   private static byte[] export(Content content, List<ChangedExtent> changes) {
-    var out = ByteBuffer.allocate(64 + changes.size() * (17 + BLOCK)).order(ByteOrder.LITTLE_ENDIAN);
-    out.put(DiffStream.BANNER).put((byte) 't').putInt(1).put((byte) 'x').put((byte) 's').putLong(content.sizeBytes);
+    var out =
+        ByteBuffer.allocate(64 + changes.size() * (17 + BLOCK)).order(ByteOrder.LITTLE_ENDIAN);
+    out.put(DiffStream.BANNER)
+        .put((byte) 't')
+        .putInt(1)
+        .put((byte) 'x')
+        .put((byte) 's')
+        .putLong(content.sizeBytes);
     for (var change : changes) {
       boolean written = change.kind() == ChangedExtent.Kind.WRITTEN;
       out.put((byte) (written ? 'w' : 'z')).putLong(change.offset()).putLong(change.lengthBytes());

@@ -35,8 +35,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
-/// The suite on the installed Ceph, and what only a real one shows. With `-Drewrite=true` it records
-/// the answers for [RecordedCephTest].
+/// The suite on the installed Ceph, and what only a real one shows. With `-Drewrite=true` it
+/// records the answers for [RecordedCephTest].
 @Nightly
 class RealCephIT extends ChangesSuite {
   /// Each look costs a second of a processor.
@@ -103,21 +103,30 @@ class RealCephIT extends ChangesSuite {
     ceph.apply(new Change.CreateVolume(ceph.pool(pool), "ours", MIB, tags("a".repeat(100))));
     rig.ceph("osd", "set", "noout");
     var identity = new ArrayList<String>();
-    CephSettings.of("ceph", rig.options()).identity().forEach((option, value) -> identity.addAll(List.of("--" + option, value)));
+    CephSettings.of("ceph", rig.options())
+        .identity()
+        .forEach((option, value) -> identity.addAll(List.of("--" + option, value)));
     var transcript = new Transcript();
 
-    RecordedCephTest.expectTheExample(transcript.recording(changing(line -> Stream.concat(line.stream(), identity.stream()).toList())), folder);
+    RecordedCephTest.expectTheExample(
+        transcript.recording(
+            changing(line -> Stream.concat(line.stream(), identity.stream()).toList())),
+        folder);
 
     rig.ceph("osd", "unset", "noout");
     if (Boolean.getBoolean("rewrite")) {
-      var file = RecordedCephTest.fileOf(rig.rbd("--version").replaceAll("(?s)ceph version (\\d+).*", "$1"));
+      var file =
+          RecordedCephTest.fileOf(
+              rig.rbd("--version").replaceAll("(?s)ceph version (\\d+).*", "$1"));
       Files.createDirectories(file.getParent());
       transcript.write(file);
     }
   }
 
   private static void awaitPool(Client ceph, Health.State state) {
-    await().pollInterval(BETWEEN_LOOKS).until(() -> ceph.system().outline().pools().getFirst().health().state() == state);
+    await()
+        .pollInterval(BETWEEN_LOOKS)
+        .until(() -> ceph.system().outline().pools().getFirst().health().state() == state);
   }
 
   @Test
@@ -129,7 +138,9 @@ class RealCephIT extends ChangesSuite {
       awaitPool(ceph(), Health.State.DEGRADED);
 
       assertThat(ceph().contentOf(ceph().snapshot(image, "meanwhile")).get(0)).isEqualTo((byte) 6);
-      assertThat(ceph().symptoms()).filteredOn(it -> it.object().equals("OSD_DOWN")).singleElement()
+      assertThat(ceph().symptoms())
+          .filteredOn(it -> it.object().equals("OSD_DOWN"))
+          .singleElement()
           .satisfies(it -> assertThat(it.detail()).contains("1 osds down", "osd.1"));
     } finally {
       rig.daemons().restartOsd(1);
@@ -166,17 +177,40 @@ class RealCephIT extends ChangesSuite {
     var images = Files.createDirectory(folder.resolve("images"));
     var mountPoint = Files.createDirectory(folder.resolve("mount point"));
     var file = images.resolve("mounted");
-    try (var _ = Tool.named("rbd-fuse").start("-f", "-c", rig.daemons().configuration(), "-p", "rbd", "-r", "mounted", "-o", "attr_timeout=0", images).await(() -> Files.exists(file))) {
-      var device = Tool.named("losetup").run("--find", "--show", file).expectSuccess().stdout().strip();
+    try (var _ =
+        Tool.named("rbd-fuse")
+            .start(
+                "-f",
+                "-c",
+                rig.daemons().configuration(),
+                "-p",
+                "rbd",
+                "-r",
+                "mounted",
+                "-o",
+                "attr_timeout=0",
+                images)
+            .await(() -> Files.exists(file))) {
+      var device =
+          Tool.named("losetup").run("--find", "--show", file).expectSuccess().stdout().strip();
       try {
         Tool.named("mkfs.ext4").run("-q", "-b", 1024, device).expectSuccess();
         Tool.named("mount").run(device, mountPoint).expectSuccess();
         var ceph = client(changing(line -> asIfMapped(line, device)), CephRig.POOL);
         Files.writeString(mountPoint.resolve("unsynced"), "only a freeze writes this out");
 
-        ceph.apply(new Change.CreateSnapshots(List.of(snapshotOf(other, "beside-1"), snapshotOf(image, "mounted-1"))));
-        assertThat(Tool.named("fsfreeze").run("--unfreeze", mountPoint).exit()).as("it is thawed already").isEqualTo(1);
-        assertThat(US_ASCII.decode(ceph.content("rbd/mounted@mounted-1")).toString().contains("only a freeze")).isTrue();
+        ceph.apply(
+            new Change.CreateSnapshots(
+                List.of(snapshotOf(other, "beside-1"), snapshotOf(image, "mounted-1"))));
+        assertThat(Tool.named("fsfreeze").run("--unfreeze", mountPoint).exit())
+            .as("it is thawed already")
+            .isEqualTo(1);
+        assertThat(
+                US_ASCII
+                    .decode(ceph.content("rbd/mounted@mounted-1"))
+                    .toString()
+                    .contains("only a freeze"))
+            .isTrue();
 
         ceph.apply(new Change.ExtendVolume(image, 64 * MIB, Change.WithFileSystem.GROW));
         var grown = Objects.requireNonNull(ceph.volume(image).fileSystem());
@@ -191,10 +225,27 @@ class RealCephIT extends ChangesSuite {
 
   private static List<String> asIfMapped(List<String> line, String device) {
     if (line.contains("grown")) {
-      return Stream.concat(Stream.of("sh", "-c", "losetup --set-capacity \"$0\" && exec \"$@\"", device), line.stream()).toList();
+      return Stream.concat(
+              Stream.of("sh", "-c", "losetup --set-capacity \"$0\" && exec \"$@\"", device),
+              line.stream())
+          .toList();
     }
     return line.contains("device") && !line.contains("nbd")
-        ? List.of("echo", Json.text(List.of(Map.of("pool", "rbd", "namespace", "", "name", "mounted", "snap", "-", "device", device))))
+        ? List.of(
+            "echo",
+            Json.text(
+                List.of(
+                    Map.of(
+                        "pool",
+                        "rbd",
+                        "namespace",
+                        "",
+                        "name",
+                        "mounted",
+                        "snap",
+                        "-",
+                        "device",
+                        device))))
         : line;
   }
 }

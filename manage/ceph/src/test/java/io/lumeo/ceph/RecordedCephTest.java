@@ -30,7 +30,9 @@ class RecordedCephTest {
   static final String POOL = "example";
 
   static Path fileOf(String release) {
-    return Repository.root().resolve("manage/ceph/src/test/resources/io/lumeo/ceph/ceph%s.transcript".formatted(release));
+    return Repository.root()
+        .resolve(
+            "manage/ceph/src/test/resources/io/lumeo/ceph/ceph%s.transcript".formatted(release));
   }
 
   @ParameterizedTest
@@ -42,14 +44,18 @@ class RecordedCephTest {
   /// Of the pool that [RealCephIT] makes.
   static void expectTheExample(Commands host, Path state) throws StorageFailure {
     var ceph = Client.of(host, Map.of("pools", POOL), state, InstantSource.fixed(Instant.EPOCH));
-    var diagnosis = ceph.system().diagnose(inventory -> new Advisor(inventory, ceph.system()::preview, List.of()));
+    var diagnosis =
+        ceph.system()
+            .diagnose(inventory -> new Advisor(inventory, ceph.system()::preview, List.of()));
     var seen = diagnosis.inventory();
     var names = new NameResolver(seen);
     var golden = names.volume("golden");
     var base = names.snapshot("golden@base");
 
     assertThat(seen.warnings()).isEmpty();
-    assertThat(seen.pools()).extracting(Pool::name, pool -> pool.data().sizeBytes()).containsExactly(tuple(POOL, 256 * MIB), tuple(POOL + "/tenant", 256 * MIB));
+    assertThat(seen.pools())
+        .extracting(Pool::name, pool -> pool.data().sizeBytes())
+        .containsExactly(tuple(POOL, 256 * MIB), tuple(POOL + "/tenant", 256 * MIB));
     assertThat(golden.data()).isEqualTo(new Usage(16 * MIB, 8 * MIB));
     assertThat(golden.attributes().exclusiveBytes()).isEqualTo(4 * MIB);
     assertThat(base.tags()).containsExactly(Item.PROTECTED);
@@ -57,7 +63,10 @@ class RecordedCephTest {
     assertThat(names.volume(POOL + "/tenant/vm").origin()).isEqualTo(base.uuid());
     assertThat(names.trashed("old").sizeBytes()).isEqualTo(MIB);
     assertThat(names.volume("ours").tags()).contains("a".repeat(100), OwnTags.MANAGED);
-    assertThat(ceph.system().delta(base.uuid(), null).written()).containsExactly(new Extent(0, 8192));
-    assertThat(diagnosis.symptoms()).extracting(Symptom::trouble, Symptom::object).contains(tuple(Trouble.FLAG_LEFT_SET, "noout"), tuple(Trouble.TOO_FEW_REPLICAS, POOL));
+    assertThat(ceph.system().delta(base.uuid(), null).written())
+        .containsExactly(new Extent(0, 8192));
+    assertThat(diagnosis.symptoms())
+        .extracting(Symptom::trouble, Symptom::object)
+        .contains(tuple(Trouble.FLAG_LEFT_SET, "noout"), tuple(Trouble.TOO_FEW_REPLICAS, POOL));
   }
 }

@@ -19,8 +19,12 @@ class CephInTheManualIT {
   @Test
   void thePageDoesWhatItSays(@TempDir Path scratch) throws IOException, InterruptedException {
     try (var rig = CephRig.start(scratch.resolve("c"))) {
-      var setUp = "mount -t tmpfs none /etc/ceph; cp %s /etc/ceph/; export LUMEO_STATE=$PWD/state".formatted(rig.daemons().configuration());
-      new PageRunner(scratch).runBesideServers(Document.read(Repository.root().resolve("docs/manual").resolve(PAGE)), setUp);
+      var setUp =
+          "mount -t tmpfs none /etc/ceph; cp %s /etc/ceph/; export LUMEO_STATE=$PWD/state"
+              .formatted(rig.daemons().configuration());
+      new PageRunner(scratch)
+          .runBesideServers(
+              Document.read(Repository.root().resolve("docs/manual").resolve(PAGE)), setUp);
     }
   }
 }

@@ -63,7 +63,8 @@ record PageRunner(Path scratch) {
     run(document, setUp + "\n", List.of());
   }
 
-  private void run(Document document, String setUp, List<String> namespaces) throws IOException, InterruptedException {
+  private void run(Document document, String setUp, List<String> namespaces)
+      throws IOException, InterruptedException {
     var folder = Files.createTempDirectory(scratch, "page");
     var errors = folder.resolveSibling(folder.getFileName() + ".err").toFile();
     var output = runScript(folder, PRELUDE + setUp + document.script(), errors, namespaces);

@@ -131,8 +131,11 @@ public final class ConfiguredHosts {
         return new HostSettings(host.name(), as(wanted, remote));
       }
     }
-    return HostSettings.onThisHost().stream().filter(host -> host.name().equals(wanted)).findFirst()
-        .orElse(new HostSettings(systemName(wanted), new RemoteLvm(wanted, Command.DEFAULT_DEADLINE)));
+    return HostSettings.onThisHost().stream()
+        .filter(host -> host.name().equals(wanted))
+        .findFirst()
+        .orElse(
+            new HostSettings(systemName(wanted), new RemoteLvm(wanted, Command.DEFAULT_DEADLINE)));
   }
 
   /// The settings of a pool that is named by its folder and not by a configuration.
