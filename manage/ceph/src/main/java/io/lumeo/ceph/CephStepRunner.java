@@ -60,7 +60,12 @@ final class CephStepRunner implements StepRunner<Step> {
 
   @Override
   public boolean isToBeEnded(Step step) {
-    return step.action() == Step.Action.ROLL_BACK || step.action() == Step.Action.SHRINK;
+    return step.action() == Step.Action.ROLL_BACK || step.action() == Step.Action.SHRINK || isHalfRemoved(step);
+  }
+
+  /// An image whose removal was cut cannot be opened, only removed again.
+  private boolean isHalfRemoved(Step step) {
+    return step.action() == Step.Action.REMOVE && listing.unreadable().contains(step.path());
   }
 
   @Override
@@ -120,10 +125,7 @@ final class CephStepRunner implements StepRunner<Step> {
         find(step)
             .filter(it -> step.action() == Step.Action.LABEL || it.path().equals(step.path()));
     if (item.isEmpty()) {
-      // An image whose removal was cut cannot be opened, only removed again.
-      boolean isHalfRemoved =
-          step.action() == Step.Action.REMOVE && listing.unreadable().contains(step.path());
-      return isHalfRemoved
+      return isHalfRemoved(step)
           ? Optional.empty()
           : Optional.of("'%s' was renamed or removed".formatted(step.path()));
     }
