@@ -172,7 +172,7 @@ class RealCephIT extends ChangesSuite {
   /// hears of a new size when the driver begins to wait for that.
   @Test
   void aMountedFileSystemIsFrozenThawedAndGrown() throws Exception {
-    var image = ceph().create(pool(), "mounted");
+    var image = ceph().make(new Change.CreateVolume(pool(), "mounted", 32 * MIB, tags()), pool());
     var other = ceph().create(pool(), "beside");
     var images = Files.createDirectory(folder.resolve("images"));
     var mountPoint = Files.createDirectory(folder.resolve("mount point"));
@@ -194,7 +194,8 @@ class RealCephIT extends ChangesSuite {
       var device =
           Tool.named("losetup").run("--find", "--show", file).expectSuccess().stdout().strip();
       try {
-        Tool.named("mkfs.ext4").run("-q", "-b", 1024, device).expectSuccess();
+        // Growing a mounted ext4 takes a capability that containers lack.
+        Tool.named("mkfs.xfs").run("-q", "-K", "--unsupported", device).expectSuccess();
         Tool.named("mount").run(device, mountPoint).expectSuccess();
         var ceph = client(changing(line -> asIfMapped(line, device)), CephRig.POOL);
         Files.writeString(mountPoint.resolve("unsynced"), "only a freeze writes this out");
