@@ -61,7 +61,7 @@ public final class CephRig implements AutoCloseable {
       if (this == INSTALLED) {
         return List.of();
       }
-      Tool.named(Repository.root().resolve("quality/rig/fetch-tools").toString())
+      Tool.of(List.of(Repository.root().resolve("quality/rig/fetch-tools").toString()))
           .within(Timeouts.LONG_JOB)
           .run("ceph")
           .expectSuccess();
