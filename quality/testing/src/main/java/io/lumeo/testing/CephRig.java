@@ -68,12 +68,13 @@ public final class CephRig implements AutoCloseable {
       var tools =
           System.getenv()
               .getOrDefault("LUMEO_TOOLS", System.getProperty("user.home") + "/.cache/lumeo/tools");
+      // Its OSDs look for their plug-ins by a relative path.
       return List.of(
           "unshare",
           "--mount",
           "sh",
           "-c",
-          "mount --bind \"$0\" /usr && exec \"$@\"",
+          "mount --bind \"$0\" /usr && cd / && exec \"$@\"",
           tools + "/ceph/usr");
     }
   }
@@ -99,7 +100,9 @@ public final class CephRig implements AutoCloseable {
   public static CephRig start(Path folder, Release release) throws IOException {
     var rig = new CephRig(Files.createDirectories(folder), release.launcher());
     try {
-      rig.daemons.start(SETTINGS, 1, OSDS);
+      // Those of Debian 13 take long to fail to load, and the figures need none.
+      var modules = release == Release.INSTALLED ? "" : "mgr_module_path = %s\n".formatted(folder);
+      rig.daemons.start(SETTINGS + modules, 1, OSDS);
       rig.daemons.startManager();
       var keyring =
           rig.ceph(
