@@ -60,7 +60,9 @@ final class CephStepRunner implements StepRunner<Step> {
 
   @Override
   public boolean isToBeEnded(Step step) {
-    return step.action() == Step.Action.ROLL_BACK || step.action() == Step.Action.SHRINK || isHalfRemoved(step);
+    return step.action() == Step.Action.ROLL_BACK
+        || step.action() == Step.Action.SHRINK
+        || isHalfRemoved(step);
   }
 
   /// An image whose removal was cut cannot be opened, only removed again.
