@@ -8,7 +8,10 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.ClusterFolder;
 import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.node.Interceptor;
+import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.nbd.NbdClient;
@@ -38,7 +41,14 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
 
   static ClusterFixture start(Path folder, int masters, int datanodes)
       throws IOException, StorageFailure {
-    return of(InProcessCluster.start(folder.resolve("c"), masters, datanodes, 1), folder);
+    return start(folder, masters, datanodes, Interceptor.NONE);
+  }
+
+  static ClusterFixture start(Path folder, int masters, int datanodes, Interceptor interceptor)
+      throws IOException, StorageFailure {
+    var shape = new LocalCluster.Shape(masters, datanodes, 1, LocalCluster.randomLoopback());
+    var layout = LocalCluster.create(new ClusterFolder(folder.resolve("c")), shape);
+    return of(InProcessCluster.start(layout, interceptor), folder);
   }
 
   static ClusterFixture of(InProcessCluster nodes, Path folder) throws StorageFailure {

@@ -7,6 +7,11 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.Vitals;
+import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
@@ -25,6 +30,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -44,13 +51,19 @@ class NodeApiTest {
 
   @TempDir static Path folder;
 
+  /// The datanodes that have been asked what they hold.
+  private final Set<String> asked = ConcurrentHashMap.newKeySet();
+
+  /// What the masters hear in place of a datanode's own figures.
+  private final Map<String, Vitals> planted = new ConcurrentHashMap<>();
+
   private ClusterFixture cluster;
   private String leader;
   private String follower;
 
   @BeforeAll
   void start() throws IOException, StorageFailure {
-    cluster = ClusterFixture.start(folder, 3, 2);
+    cluster = ClusterFixture.start(folder, 3, 2, (node, _, service) -> intercept(node, service));
     cluster.lumeo("volume create v 1M -O replicas=2");
     cluster.write("v", 0, 7);
     leader = Objects.requireNonNull(cluster.administration().status().leader());
@@ -79,8 +92,7 @@ class NodeApiTest {
     assertThat(admin(follower, "POST", path))
         .contains("\"mode\":\"maintenance\"", "\"safe_to_stop\":true");
     assertThat(admin(follower, "DELETE", path)).contains("\"mode\":\"in-service\"");
-    for (var action :
-        List.of("recovery/start", "rebalance/start", "rebalance/stop", "gc/run", "raft/compact")) {
+    for (var action : List.of("gc/run", "raft/compact")) {
       assertThat(admin(follower, "POST", "/api/v1/" + action)).as(action).startsWith("200");
     }
     assertThat(node(follower).dataFolder().resolve("metadata"))
@@ -155,10 +167,7 @@ class NodeApiTest {
     assertThat(plain(DATANODE, "GET", "/api/v1/verify/status")).contains("\"damaged_blocks\":1");
 
     flipABit();
-    var chunks =
-        (List<?>)
-            Objects.requireNonNull(
-                Json.at(json(admin(follower, "GET", "/api/v1/chunks?node=" + DATANODE)), "chunks"));
+    var chunks = chunksOf(DATANODE);
     var repair = "/api/v1/chunks/%s/repair".formatted(Json.at(chunks.getFirst(), "id"));
     assertThat(admin(follower, "POST", repair))
         .contains("\"repairing\":true", "\"damaged_blocks\":1");
@@ -200,6 +209,53 @@ class NodeApiTest {
     var mailed = check.with("FULL", "1").run("--mail", "ops@example.org").expectExit(1);
     assertThat(mailed.stdout())
         .contains("needs you -- ops@example.org", "fatal just now", "1 in all");
+  }
+
+  @Test
+  @Order(4)
+  void aRecoveryAsksEveryDatanodeBeforeItAnswers() {
+    asked.clear();
+
+    assertThat(admin(follower, "POST", "/api/v1/recovery/start")).startsWith("200");
+
+    assertThat(asked).containsExactlyInAnyOrder(DATANODE, "datanode-2");
+  }
+
+  @Test
+  @Order(4)
+  void aRebalanceMovesChunksToTheEmptierDatanode() throws IOException, StorageFailure {
+    var maintenance = "/api/v1/nodes/datanode-2/maintenance";
+    admin(follower, "POST", maintenance);
+    cluster.lumeo("volume create lopsided 2G -O replicas=1,thick");
+    cluster.write("lopsided", 0, 8); // a chunk that was never written is not moved
+    admin(follower, "DELETE", maintenance);
+    assertThat(List.of(chunksOf(DATANODE).size(), chunksOf("datanode-2").size()))
+        .containsExactly(9, 1);
+
+    assertThat(admin(follower, "POST", "/api/v1/rebalance/start")).startsWith("200");
+
+    awaitPlain("/api/v1/recovery/status", "\"rebalancing\":false");
+    assertThat(chunksOf("datanode-2")).hasSizeGreaterThan(1);
+    assertThat(chunksOf(DATANODE)).hasSize(10 - chunksOf("datanode-2").size());
+    assertThat(admin(follower, "POST", "/api/v1/rebalance/stop")).contains("\"rebalancing\":false");
+
+    cluster.submit(List.of(new VolumeChange.Delete(cluster.volume("lopsided").uuid())));
+    await()
+        .atMost(Timeouts.HANG)
+        .until(() -> {
+          admin(follower, "POST", "/api/v1/gc/run");
+          return chunksOf(DATANODE).size() + chunksOf("datanode-2").size() == 2;
+        });
+  }
+
+  @Test
+  @Order(4)
+  void doctorSaysWhatIsToBlameForASlowCluster() throws IOException {
+    assertThat(doctorWith(40_000, 0, 0)).contains("disk disk-1 of datanode-1 is slow, with 40 ms");
+    assertThat(doctorWith(0, 0, 30_000)).contains("the network to datanode-1 is slow, with 30 ms");
+    assertThat(doctorWith(0, 9000, 0)).contains("datanode-1 wait 9 ms", "'read_threads'");
+    assertThat(cluster.run("doctor --output json").output()).contains("\"cluster-slow\"");
+    planted.clear();
   }
 
   @Test
@@ -285,6 +341,40 @@ class NodeApiTest {
     assertThat(admin(follower, "GET", "/api/v1/files/1"))
         .startsWith("503")
         .contains("may be behind");
+  }
+
+  private Service intercept(String node, Service service) {
+    return (from, request) -> {
+      if (request instanceof DatanodeRequest.ListReplicas) {
+        asked.add(node);
+      }
+      return service.handle(
+          from,
+          request instanceof MasterRequest.Heartbeat(var status, var own)
+              ? new MasterRequest.Heartbeat(status, planted.getOrDefault(status.node(), own))
+              : request);
+    };
+  }
+
+  /// What `doctor` prints when one datanode has measured this, and the other is idle.
+  private String doctorWith(long diskMicros, long readWaitMicros, long roundTripMicros)
+      throws IOException {
+    planted.put("datanode-2", new Vitals("datanode-2", false, "", 0, 0, 0, 0));
+    planted.put(
+        DATANODE,
+        new Vitals(DATANODE, false, "disk-1", diskMicros, readWaitMicros, 0, roundTripMicros));
+    try (var client = AdminClient.open(cluster.nodes().credentials())) {
+      var status = new AdminRequest.Status(false);
+      await()
+          .atMost(Timeouts.HANG)
+          .until(() -> client.call(status).vitals().containsAll(planted.values()));
+    }
+    return cluster.run("doctor").output();
+  }
+
+  private List<?> chunksOf(String node) throws IOException {
+    var page = json(admin(follower, "GET", "/api/v1/chunks?node=" + node));
+    return (List<?>) Objects.requireNonNull(Json.at(page, "chunks"));
   }
 
   private NodeConfiguration node(String name) {

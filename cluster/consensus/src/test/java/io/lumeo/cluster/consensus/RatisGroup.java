@@ -48,6 +48,9 @@ final class RatisGroup implements AutoCloseable {
     final List<String> words = new CopyOnWriteArrayList<>();
     volatile int loads;
 
+    /// How many words the last snapshot has.
+    volatile int saved;
+
     @Override
     public Object apply(byte[] command) {
       words.add(new String(command, StandardCharsets.UTF_8).strip());
@@ -57,12 +60,14 @@ final class RatisGroup implements AutoCloseable {
     @Override
     public void save(OutputStream snapshot) throws IOException {
       snapshot.write(String.join("\n", words).getBytes(StandardCharsets.UTF_8));
+      saved = words.size();
     }
 
     @Override
     public void load(InputStream snapshot) throws IOException {
       words.clear();
       words.addAll(new String(snapshot.readAllBytes(), StandardCharsets.UTF_8).lines().toList());
+      saved = words.size();
       loads++;
     }
   }

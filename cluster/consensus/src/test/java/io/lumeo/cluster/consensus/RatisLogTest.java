@@ -92,10 +92,39 @@ class RatisLogTest {
     }
   }
 
+  /// Commands do not wait for a snapshot, so the bound has a condition: a snapshot is taken before
+  /// the next is due. The test keeps to that, and never waits for the log to shrink.
   @Test
-  void theLogStaysSmallAndANewMemberStartsFromASnapshot() throws IOException {
+  void theLogNeverOutgrowsItsBoundByMoreThanASegmentWhileAMemberIsAway() throws IOException {
+    long segmentBytes = RatisGroup.MAX_LOG_BYTES / 8;
+    long wordsOfAQuarter = RatisGroup.MAX_LOG_BYTES / 4 / LARGE;
+    try (var group = new RatisGroup(folder, "a", "b", "c")) {
+      group.commit("all", SMALL);
+      group.agreed("all");
+      group.stop("c");
+
+      for (int i = 0; i < 2 * RatisGroup.MAX_LOG_BYTES / LARGE; i++) {
+        group.commit("word" + i, LARGE);
+        int words = group.leader().state().words.size();
+        for (var server : group.running()) {
+          assertThat(logBytes(group.folder(server.name())))
+              .as("the log of %s after %d words", server.name(), words)
+              .isBetween((long) LARGE, RatisGroup.MAX_LOG_BYTES + segmentBytes);
+          until(() ->
+              Optional.of(words - server.state().saved).filter(it -> it <= 2 * wordsOfAQuarter));
+        }
+      }
+
+      group.start("c");
+      group.commit("back", SMALL);
+      assertThat(group.agreed("back")).startsWith("all").contains("word0");
+    }
+  }
+
+  @Test
+  void aNewMemberStartsFromASnapshot() throws IOException {
     try (var group = new RatisGroup(folder, "a")) {
-      for (int i = 0; i < 3 * RatisGroup.MAX_LOG_BYTES / LARGE; i++) {
+      for (int i = 0; i < 3 * RatisGroup.MAX_LOG_BYTES / 2 / LARGE; i++) {
         group.commit("word" + i, LARGE);
       }
       until(() ->

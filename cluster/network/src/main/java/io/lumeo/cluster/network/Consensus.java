@@ -36,7 +36,8 @@ public interface Consensus {
   ///
   /// @param listen where it takes the connections of other masters
   /// @param electionTimeout a follower stands for election after one to two times this much silence
-  /// @param maxLogBytes the log is cut by snapshots before it is larger
+  /// @param maxLogBytes the log outgrows it by at most a segment, as long as each snapshot is done
+  ///   before another quarter of it is written
   /// @param onFailure is told when the log is of no more use. The loop goes on, so it can be closed
   record Settings(
       Path folder,

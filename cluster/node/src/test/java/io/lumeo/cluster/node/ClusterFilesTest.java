@@ -28,6 +28,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -84,6 +85,22 @@ class ClusterFilesTest {
     assertThat(files.head("sizes/0").orElseThrow().etag())
         .isEqualTo("d41d8cd98f00b204e9800998ecf8427e");
     assertThat(admin.call(new AdminRequest.ListVolumes(null, 10, false)).volumes()).isEmpty();
+  }
+
+  /// The manual gives this figure. Two in a row may be in different segments.
+  @Test
+  void aSmallFileTakesItsBytesAndANote() throws IOException {
+    var ends = new HashMap<Long, Integer>();
+    for (int number = 0; ; number++) {
+      var file = files.put("small/%033d".formatted(number), new ByteArrayInputStream(random(4096)));
+      var span = admin.call(new FileRequest.Locate(file.id(), 0)).spans().getFirst();
+      int end = span.offset() + span.lengthBytes();
+      var before = ends.put(span.segment(), end);
+      if (before != null) {
+        assertThat(end - before).isEqualTo(4248);
+        return;
+      }
+    }
   }
 
   @Test

@@ -1,0 +1,82 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.testing.Nightly;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
+
+/// A file whose positions fit no 32 bits, with one replica on a real datanode. It needs that much
+/// disk; `-DboundaryMib=16` tries the test itself with a small one.
+@Nightly
+class FileBeyondFourGibTest {
+  private static final long BOUNDARY = Long.getLong("boundaryMib", 4096) << 20;
+  private static final long SIZE_BYTES = BOUNDARY + (9 << 20) + 5;
+  private static final int RANGE_BYTES = (2 << 20) + 3;
+
+  @TempDir(factory = TempDirFactory.Standard.class)
+  Path folder;
+
+  @Test
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void rangesAcrossTwoAndFourGibAndAtTheEndAreWhatWasUploaded() throws Exception {
+    try (var cluster = ClusterFixture.start(folder, 1, 1);
+        var admin = AdminClient.open(cluster.nodes().credentials());
+        var files = ClusterFiles.open(admin)) {
+      cluster.lumeo("client rule large/ --replicas 1");
+
+      files.put("large/file", new Generated(0, SIZE_BYTES));
+
+      var file = files.head("large/file").orElseThrow();
+      assertThat(file.sizeBytes()).isEqualTo(SIZE_BYTES);
+      assertThat(files.totals().liveBytes()).isEqualTo(SIZE_BYTES);
+      long half = RANGE_BYTES / 2;
+      long[] starts = {
+        0, BOUNDARY / 2 - half, BOUNDARY - half, BOUNDARY + 1, SIZE_BYTES - RANGE_BYTES
+      };
+      for (long start : starts) {
+        try (var range = files.read(file, start, RANGE_BYTES)) {
+          assertThat(range.readAllBytes())
+              .as("from %d", start)
+              .isEqualTo(new Generated(start, start + RANGE_BYTES).readAllBytes());
+        }
+      }
+    }
+  }
+
+  /// Each byte depends on all bits of its position, so one from 2 or 4 GiB earlier shows.
+  private static final class Generated extends InputStream {
+    private final long end;
+    private long position;
+
+    Generated(long start, long end) {
+      this.position = start;
+      this.end = end;
+    }
+
+    @Override
+    public int read() {
+      return position == end ? -1 : Byte.toUnsignedInt(next());
+    }
+
+    @Override
+    public int read(byte[] target, int offset, int length) {
+      int count = (int) Math.min(length, end - position);
+      for (int i = 0; i < count; i++) {
+        target[offset + i] = next();
+      }
+      return count == 0 && length > 0 ? -1 : count;
+    }
+
+    private byte next() {
+      return (byte) ((position++ * 0x9e3779b97f4a7c15L) >>> 56);
+    }
+  }
+}
