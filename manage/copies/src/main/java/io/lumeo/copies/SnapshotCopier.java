@@ -108,12 +108,13 @@ public final class SnapshotCopier {
               .map(was -> new Base(was, begun));
       if (began.isEmpty() || base.isPresent()) {
         return new CopyProposal(
-            snapshot, Optional.empty(), Optional.of(begun), base, delta(uuid, base));
+            snapshot, Optional.empty(), Optional.of(begun), base, delta(snapshot, base));
       }
     }
     var base =
         base(snapshot, Stream.concat(copied(here, copies), moved(snapshot, pool, here, there)));
-    return new CopyProposal(snapshot, Optional.empty(), Optional.empty(), base, delta(uuid, base));
+    return new CopyProposal(
+        snapshot, Optional.empty(), Optional.empty(), base, delta(snapshot, base));
   }
 
   /// Refuses what could change while it is copied.
@@ -138,8 +139,9 @@ public final class SnapshotCopier {
             snapshot.isSnapshot() && snapshot.readOnly() && snapshot.pool().equals(pool));
   }
 
-  private Delta delta(String snapshot, Optional<Base> base) throws StorageFailure {
-    return source.delta(snapshot, base.map(common -> common.snapshot().uuid()).orElse(null));
+  private Delta delta(Volume snapshot, Optional<Base> base) throws StorageFailure {
+    var older = base.map(common -> common.snapshot().uuid()).orElse(null);
+    return source.delta(snapshot.uuid(), older).inWholeSectors(snapshot.sizeBytes());
   }
 
   /// A complete copy that was made writable no longer counts as a copy.

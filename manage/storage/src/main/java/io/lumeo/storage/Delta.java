@@ -1,5 +1,7 @@
 package io.lumeo.storage;
 
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 
 /// The changed extents between two snapshots of a volume: what an incremental copy must transfer.
@@ -10,6 +12,45 @@ import java.util.List;
 /// @param written what has to be read from the snapshot
 /// @param emptied what only the older one maps: it now reads as zeroes
 public record Delta(List<Extent> written, List<Extent> emptied) {
+  private static final long SECTOR_BYTES = 512;
+
+  /// The same in whole sectors, as block devices take it; Ceph tells single bytes. A sector that
+  /// has changed in part counts as written.
+  ///
+  /// @param volumeBytes the size of the newer snapshot
+  public Delta inWholeSectors(long volumeBytes) {
+    var wider = new ArrayList<Extent>();
+    var narrower = new ArrayList<Extent>();
+    written.forEach(extent -> add(wider, down(extent.offset()), up(extent.end())));
+    for (var extent : emptied) {
+      add(wider, down(extent.offset()), up(extent.offset()));
+      add(narrower, up(extent.offset()), down(extent.end()));
+      add(wider, down(extent.end()), up(extent.end()));
+    }
+    wider.sort(Comparator.comparingLong(Extent::offset));
+    var apart = new ArrayList<Extent>();
+    for (var extent : wider) {
+      add(
+          apart,
+          Math.max(extent.offset(), apart.isEmpty() ? 0 : apart.getLast().end()),
+          extent.end());
+    }
+    return new Delta(Extent.tidy(apart, volumeBytes), narrower);
+  }
+
+  private static void add(List<Extent> extents, long begin, long end) {
+    if (begin < end) {
+      extents.add(new Extent(begin, end - begin));
+    }
+  }
+
+  private static long down(long offset) {
+    return offset - offset % SECTOR_BYTES;
+  }
+
+  private static long up(long offset) {
+    return down(offset + SECTOR_BYTES - 1);
+  }
 
   /// The bytes to transfer.
   public long bytes() {
