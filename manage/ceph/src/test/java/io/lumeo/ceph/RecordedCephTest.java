@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The driver reads what real programs of Ceph have answered. [RealCephIT] records that.
+/// The driver reads what real programs of Ceph 16 and 18 have answered. [RealCephIT] records that.
 class RecordedCephTest {
   static final String POOL = "example";
 
@@ -36,7 +36,7 @@ class RecordedCephTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = "16")
+  @ValueSource(strings = {"16", "18"})
   void theExampleIsUnderstood(String release, @TempDir Path state) throws Exception {
     expectTheExample(Transcript.read(fileOf(release)).replay(), state);
   }
