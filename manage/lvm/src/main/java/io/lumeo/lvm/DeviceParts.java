@@ -62,6 +62,10 @@ final class DeviceParts implements VolumeParts {
     var table = new StringBuilder("0 %d zero\n".formatted(SECTORS_BEFORE));
     long at = SECTORS_BEFORE;
     for (var part : parts) {
+      // Rounded, they would be other bytes, and the sums at both ends could still agree.
+      if (part.offset() % SECTOR_BYTES != 0 || part.lengthBytes() % SECTOR_BYTES != 0) {
+        throw new IllegalArgumentException(part + " is not made of whole sectors");
+      }
       long sectors = part.lengthBytes() / SECTOR_BYTES;
       table.append(
           "%s %s linear %s %s\n".formatted(at, sectors, volume, part.offset() / SECTOR_BYTES));

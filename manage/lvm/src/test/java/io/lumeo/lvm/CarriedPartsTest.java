@@ -252,6 +252,14 @@ class CarriedPartsTest {
   }
 
   @Test
+  void partsOfSectorsAreNotRounded() {
+    for (var part : List.of(new Extent(1, 512), new Extent(512, 513))) {
+      assertThatThrownBy(() -> DeviceParts.table("/dev/vg/lv", List.of(part)))
+          .hasMessageContaining("whole sectors");
+    }
+  }
+
+  @Test
   void partsAreReadAsOneRunAndTheSnapshotIsAsInactiveAsBefore() throws StorageFailure {
     var content = some(8 << 20, 1);
     mapper.contents.put("/dev/vg/monday", content);

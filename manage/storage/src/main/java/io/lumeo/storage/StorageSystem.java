@@ -134,7 +134,7 @@ public interface StorageSystem {
   /// is in use.
   ///
   /// @param volume its uuid
-  /// @param parts in ascending order, none overlapping another
+  /// @param parts in ascending order, none overlapping another, of whole sectors of 512 bytes
   /// @param writable only for what [Change.BeginCopy] has made
   default VolumeParts open(String volume, List<Extent> parts, boolean writable)
       throws StorageFailure {
