@@ -56,7 +56,7 @@ record CopyPlans(PlanContext context, PlanBuilder builder) {
     Guards.visible(base);
     Guards.settled(base);
     var copied = OwnTags.copiedIn(base.tags());
-    if (!(base.isThinSnapshot() && base.readOnly())
+    if ((copied.isEmpty() && !(base.isThinSnapshot() && base.readOnly()))
         || OwnTags.isArriving(base.tags())
         || !base.poolUuid().equals(change.pool())) {
       throw new Refused(
