@@ -81,7 +81,9 @@ class NodeApiTest {
     awaitPlain("/api/v1/cluster/health", "200 {\"status\":\"healthy\"");
     assertThat(plain(follower, "GET", "/api/v1/raft/status"))
         .containsPattern("\"leader_id\":\"master-\\d\"");
-    assertThat(plain(follower, "GET", "/api/v1/nodes")).contains("\"stale\":false", "gateway-1");
+    await() // a leader knows a gateway from its next heartbeat on
+        .untilAsserted(() ->
+            assertThat(plain(follower, "GET", "/api/v1/nodes")).contains("\"stale\":false", "gateway-1"));
     assertThat(plain(follower, "GET", "/api/v1/cluster/status"))
         .contains("\"valid_bytes\"", "\"whole\":true");
     assertThat(plain(follower, "GET", "/api/v1/nodes/nobody/status")).startsWith("404");
