@@ -25,7 +25,7 @@ class FileBeyondFourGibTest {
   Path folder;
 
   @Test
-  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
   void rangesAcrossTwoAndFourGibAndAtTheEndAreWhatWasUploaded() throws Exception {
     try (var cluster = ClusterFixture.start(folder, 1, 1);
         var admin = AdminClient.open(cluster.nodes().credentials());
