@@ -20,7 +20,10 @@ final class CodingBenchmark {
   private static final int PARITY = 3;
   private static final int UNIT_BYTES = Geometry.STANDARD.blockBytes();
   private static final int CALLS = 200;
-  private static final int WARM_UPS = 15;
+
+  /// About a second: the second compiler needs that long for the calls into ISA-L.
+  private static final int WARM_UPS = 150;
+
   private static final int ROUNDS = 9;
 
   private CodingBenchmark() {}
