@@ -83,7 +83,8 @@ class NodeApiTest {
         .containsPattern("\"leader_id\":\"master-\\d\"");
     await() // a leader knows a gateway from its next heartbeat on
         .untilAsserted(() ->
-            assertThat(plain(follower, "GET", "/api/v1/nodes")).contains("\"stale\":false", "gateway-1"));
+            assertThat(plain(follower, "GET", "/api/v1/nodes"))
+                .contains("\"stale\":false", "gateway-1"));
     assertThat(plain(follower, "GET", "/api/v1/cluster/status"))
         .contains("\"valid_bytes\"", "\"whole\":true");
     assertThat(plain(follower, "GET", "/api/v1/nodes/nobody/status")).startsWith("404");
