@@ -103,6 +103,46 @@ class ClientCommandsTest {
   }
 
   @Test
+  void aFolderIsTakenForOneWithOrWithoutItsSlash() {
+    cluster.lumeo("client upload DIR/one reports/");
+    cluster.lumeo("client upload DIR/two reports");
+    assertThat(cluster.lumeo("client download reports/two -")).isEqualTo("two");
+
+    for (var verb : List.of("download", "verify", "delete")) {
+      for (var name : List.of(" reports", " reports/")) {
+        assertThat(cluster.refused(ExitCode.USAGE, "client " + verb + name))
+            .containsPattern("it is a folder; .* reports/");
+      }
+    }
+    assertThat(cluster.refused(ExitCode.USAGE, "client download reports/two DIR/missing/"))
+        .contains("there is no folder");
+    assertThat(cluster.refused(ExitCode.USAGE, "client rule reports --keep-trash 2d"))
+        .contains("write reports/, or say --prefix");
+    cluster.lumeo("client rule reports/2026- --prefix --keep-trash 1d");
+    cluster.lumeo("client rule reports/2026- --remove");
+  }
+
+  @Test
+  void aFolderIsDeletedAndRestoredWholeAndNothingBesideIt() {
+    for (var path : List.of("tree/a", "tree/deep/b", "tree/scratch/c", "tree-2/d")) {
+      cluster.lumeo("client upload DIR/one " + path);
+    }
+    cluster.lumeo("client rule tree/scratch/ --keep-trash 0s --yes");
+
+    assertThat(cluster.refused(ExitCode.USAGE, "client delete -r tree"))
+        .contains("3 files of /tree/ (9 B)", "1 for good", "say --yes");
+    assertThat(cluster.lumeo("client delete -r tree --yes")).contains("deleted 3 files");
+    assertThat(cluster.lumeo("client list -r tree")).contains("tree-2/d").doesNotContain("tree/");
+    assertThat(cluster.refused(ExitCode.USAGE, "client restore tree/")).contains("restore -r tree/");
+    assertThat(cluster.lumeo("client restore -r tree/")).contains("restored 2 files");
+
+    cluster.lumeo("client delete tree/a");
+    asks("client delete -r --now tree/");
+    assertThat(cluster.lumeo("client delete -r --now tree/ --yes")).contains("2 versions");
+    assertThat(cluster.lumeo("client list -r --versions tree")).hasLineCount(2);
+  }
+
+  @Test
   void aResumedUploadEndsRightWhateverItsPartsHeld() throws Exception {
     try (var admin = AdminClient.open(cluster.nodes().credentials());
         var files = ClusterFiles.open(admin)) {

@@ -1,5 +1,7 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.storage.Progress;
+import io.lumeo.cluster.protocol.FileQuery.Scope;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
@@ -75,7 +77,7 @@ public final class ClientCommands {
               arity = "0..1",
               paramLabel = "PATH",
               defaultValue = "",
-              description = "Its path in the cluster, or a folder ending in / (default: its name).")
+              description = "Its path in the cluster, or a folder; a new one ends in / (default: its name).")
           String target,
       @Option(names = "--meta", paramLabel = "KEY=VALUE", description = "Metadata to keep with it.")
           @Nullable Map<String, String> metadata,
@@ -88,13 +90,13 @@ public final class ClientCommands {
               description = "Replace a file without asking, if no rule keeps its versions.")
           boolean yes)
       throws StorageFailure, IOException {
-    var path = FileNames.target(source, target);
     var given = Objects.requireNonNullElse(metadata, Map.<String, String>of());
     var file =
         withFiles(
             options,
             "upload " + source,
             files -> {
+              var path = FileNames.target(files, source, target);
               var precondition = new FileChanges(files, console, yes).mayReplace(path);
               try (var transfer = transfer(options, files)) {
                 return resumable
@@ -117,6 +119,7 @@ public final class ClientCommands {
               arity = "0..1",
               paramLabel = "TARGET",
               defaultValue = ".",
+              converter = FileNames.LocalTarget.class,
               description = "A file or folder here, or - for the output (default: this folder).")
           Path target,
       @Option(
@@ -130,6 +133,7 @@ public final class ClientCommands {
             options,
             "download " + name,
             files -> {
+              FileNames.requireNoFolder(files, name, Scope.CURRENT, it -> "name one of its files, or copy all from a mount: lumeo client mount DIR " + it);
               var found = FileNames.file(files, name);
               if (piped) {
                 files.read(found, 0, found.sizeBytes()).transferTo(console.bytes());
@@ -167,12 +171,14 @@ public final class ClientCommands {
       @Parameters(paramLabel = "FILE", description = FILE) String name,
       @Option(names = "--now", description = "For good: an id's version, or all of a path.")
           boolean now,
+      @Option(names = {"-r", "--recursive"}, description = "FILE may be a folder: all files in it. Asks first.")
+          boolean recursive,
       @Option(
               names = {"-y", "--yes"},
               description = YES)
           boolean yes)
       throws StorageFailure, IOException {
-    change(options, "file.delete", "delete " + name, yes, changes -> changes.delete(name, now));
+    change(options, "file.delete", "delete " + name, yes, (changes, bar) -> changes.delete(name, now, recursive, bar));
   }
 
   @Command(
@@ -181,12 +187,14 @@ public final class ClientCommands {
   void restore(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "FILE", description = FILE) String name,
+      @Option(names = {"-r", "--recursive"}, description = "FILE may be a folder: all that the trash has of it.")
+          boolean recursive,
       @Option(
               names = {"-y", "--yes"},
               description = "Replace a file without asking, if no rule keeps its versions.")
           boolean yes)
       throws StorageFailure, IOException {
-    change(options, "file.restore", "restore " + name, yes, changes -> changes.restore(name));
+    change(options, "file.restore", "restore " + name, yes, (changes, bar) -> changes.restore(name, recursive, bar));
   }
 
   @Command(name = "abort", description = "Drops a resumable upload and its parts.")
@@ -194,7 +202,7 @@ public final class ClientCommands {
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "ID", description = "As 'list --uploads' shows it.") long id)
       throws StorageFailure, IOException {
-    change(options, "file.abort", "abort upload " + id, false, changes -> changes.abort(id));
+    change(options, "file.abort", "abort upload " + id, false, (changes, _) -> changes.abort(id));
   }
 
   @Command(
@@ -212,6 +220,7 @@ public final class ClientCommands {
             options,
             "verify " + name,
             files -> {
+              FileNames.requireNoFolder(files, name, Scope.CURRENT, it -> "'lumeo cluster scrub' checks all disks, or name one of its files: lumeo client list -r " + it);
               var file = FileNames.file(files, name);
               try (var bar = bar(options)) {
                 var flaws = files.verify(file, done -> bar.report(name, done, file.sizeBytes()));
@@ -252,8 +261,7 @@ public final class ClientCommands {
       @Option(names = "--read-only", description = "Let nothing be changed through it.")
           boolean readOnly)
       throws StorageFailure, IOException {
-    var path = FileNames.path(shown);
-    var prefix = path.isEmpty() || path.endsWith("/") ? path : path + "/";
+    var prefix = FileNames.asFolder(shown);
     withFiles(
         options,
         "mount the files",
@@ -290,7 +298,7 @@ public final class ClientCommands {
               description = YES)
           boolean yes)
       throws StorageFailure, IOException {
-    var made = change(options, "file.rule", options.what(), yes, changes -> changes.rule(options));
+    var made = change(options, "file.rule", options.what(), yes, (changes, _) -> changes.rule(options));
     if (made instanceof FolderRule rule && rule.redundancy().coding() != null) {
       cluster(options)
           .administration()
@@ -317,7 +325,7 @@ public final class ClientCommands {
 
   /// Looks at what a change would lose, and asks.
   private interface Preparation {
-    FileChanges.Agreed of(FileChanges changes) throws IOException;
+    FileChanges.Agreed of(FileChanges changes, Progress progress) throws IOException;
   }
 
   private Record change(
@@ -330,8 +338,10 @@ public final class ClientCommands {
             .withFiles(
                 what,
                 files -> {
-                  var agreed = preparation.of(new FileChanges(files, console, yes));
+                  try (var bar = bar(options)) {
+                  var agreed = preparation.of(new FileChanges(files, console, yes), bar);
                   return cluster.change(verb, "files", what, () -> make(what, agreed));
+                  }
                 });
     options.output().to(console).done(outcome.sentence(), outcome.result());
     return outcome.result();

@@ -1,5 +1,10 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.Words;
+import io.lumeo.cluster.protocol.FileQuery.Scope;
+import java.util.Optional;
 import io.lumeo.cli.Console;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.FileQuery;
@@ -36,7 +41,16 @@ record FileChanges(FileStore files, Console console, boolean yes) {
     return new Precondition.HasEtag(old.etag());
   }
 
-  Agreed delete(String name, boolean now) throws IOException {
+  /// @param progress is told of the files of a folder
+  Agreed delete(String name, boolean now, boolean recursive, Progress progress) throws IOException {
+    var scope = now ? Scope.VERSIONS : Scope.CURRENT;
+    var folder = recursive ? FileNames.folder(files, name, scope) : Optional.<String>empty();
+    if (folder.isPresent()) {
+      var changes = new FolderChanges(files, folder.get(), progress);
+      return now ? changes.purge(console, yes) : changes.delete(console, yes);
+    }
+    FileNames.requireNoFolder(
+        files, name, scope, it -> "to delete all files in it: lumeo client delete -r " + (now ? "--now " : "") + it);
     var file = now ? FileNames.version(files, name) : FileNames.file(files, name);
     if (now || !file.latest()) {
       return purge(file, FileNames.isId(name) ? List.of(file) : versions(file.path()));
@@ -67,7 +81,7 @@ record FileChanges(FileStore files, Console console, boolean yes) {
 
   private List<FileVersion> versions(String path) throws IOException {
     var found = new ArrayList<FileVersion>();
-    for (var query = FileQuery.of(FileQuery.Scope.VERSIONS, path, ""); query != null; ) {
+    for (var query = FileQuery.of(Scope.VERSIONS, path, ""); query != null; ) {
       var page = files.list(query);
       page.files().stream().filter(file -> file.path().equals(path)).forEach(found::add);
       query = page.next() != null && page.next().after().equals(path) ? page.next() : null;
@@ -75,7 +89,14 @@ record FileChanges(FileStore files, Console console, boolean yes) {
     return found;
   }
 
-  Agreed restore(String name) throws IOException {
+  /// @param progress is told of the files of a folder
+  Agreed restore(String name, boolean recursive, Progress progress) throws IOException {
+    var folder = recursive ? FileNames.folder(files, name, Scope.TRASH) : Optional.<String>empty();
+    if (folder.isPresent()) {
+      return new FolderChanges(files, folder.get(), progress).restore();
+    }
+    FileNames.requireNoFolder(
+        files, name, Scope.TRASH, it -> "to restore all its files from the trash: lumeo client restore -r " + it);
     var named = FileNames.version(files, name);
     if (named.deleteMarker() || named.latest()) {
       return () -> restored(files.restore(named.path()));
@@ -100,6 +121,12 @@ record FileChanges(FileStore files, Console console, boolean yes) {
     var prefix = options.prefix();
     var rules = files.rules();
     var old = FolderRule.of(prefix, rules);
+    if (!options.anyPrefix && !prefix.equals(FileNames.asFolder(options.folder)) && !prefix.equals(old.prefix())) {
+      throw new ClusterException(
+          ClusterException.Code.INVALID,
+          "a folder ends with a slash; write %s, or say --prefix for all paths that begin with %s"
+              .formatted(Words.quoted(prefix + "/"), Words.quoted(prefix)));
+    }
     var rule = options.remove ? FolderRule.inherited(prefix, rules) : options.applyTo(old);
     if (rule.keepsLessThan(old)) {
       console.requireConsent(

@@ -1,5 +1,12 @@
 package io.lumeo.cli.cluster;
 
+import picocli.CommandLine.TypeConversionException;
+import picocli.CommandLine.ITypeConverter;
+import io.lumeo.storage.Words;
+import io.lumeo.cluster.protocol.FileQuery.Scope;
+import io.lumeo.cluster.protocol.FileQuery;
+import java.util.function.UnaryOperator;
+import java.util.Optional;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -26,6 +33,49 @@ final class FileNames {
     return name.startsWith("/") ? name.substring(1) : name;
   }
 
+  /// The folder that a name stands for, if a file of `scope` lies in it. The empty name, which a
+  /// script may give by mistake, stands for none.
+  static Optional<String> folder(FileStore files, String name, Scope scope) throws IOException {
+    if (name.isEmpty() || isId(name)) {
+      return Optional.empty();
+    }
+    var folder = asFolder(name);
+    // A mount keeps an empty folder as a file of the folder's own path.
+    for (var query = new FileQuery(scope, folder, "", folder, 0, 1); query != null; ) {
+      var page = files.list(query);
+      if (!page.files().isEmpty()) {
+        return Optional.of(folder);
+      }
+      query = page.next();
+    }
+    return Optional.empty();
+  }
+
+  /// Ends with a slash, or is empty for all files.
+  static String asFolder(String name) {
+    var path = path(name);
+    return path.isEmpty() || path.endsWith("/") ? path : path + "/";
+  }
+
+  /// Refuses a name that stands for a folder and for no file.
+  ///
+  /// @param remedy is given the folder as a command takes it, and says what to do
+  static void requireNoFolder(
+      FileStore files, String name, Scope scope, UnaryOperator<String> remedy) throws IOException {
+    if (!isId(name) && (name.endsWith("/") || !isFile(files, name, scope))) {
+      var folder = folder(files, name, scope);
+      if (folder.isPresent()) {
+        throw new ClusterException(
+            Code.INVALID,
+            "it is a folder; " + remedy.apply(Words.quoted(folder.get().isEmpty() ? "/" : folder.get())));
+      }
+    }
+  }
+
+  private static boolean isFile(FileStore files, String name, Scope scope) throws IOException {
+    return files.head(path(name)).filter(it -> scope != Scope.CURRENT || !it.deleteMarker()).isPresent();
+  }
+
   /// A version that has bytes.
   static FileVersion file(FileStore files, String name) throws IOException {
     var found = version(files, name);
@@ -49,10 +99,29 @@ final class FileNames {
                 Code.NOT_FOUND, "there is no such file; 'lumeo client list' shows what is"));
   }
 
-  /// The path that an upload gets.
-  static String target(Path source, String given) {
+  /// The path that an upload gets. As with `cp`, a folder that exists needs no slash.
+  static String target(FileStore files, Path source, String given) throws IOException {
     var path = path(given);
-    return path.isEmpty() || path.endsWith("/") ? path + source.getFileName() : path;
+    var folder = asFolder(given);
+    boolean intoFolder =
+        path.equals(folder)
+            || (!isFile(files, given, Scope.CURRENT)
+                && (isFile(files, "/" + folder, Scope.CURRENT)
+                    || folder(files, "/" + folder, Scope.CURRENT).isPresent()));
+    return intoFolder ? folder + source.getFileName() : path;
+  }
+
+  /// The target of a download. A [Path] forgets the slash at its end, which says that a folder is
+  /// meant.
+  static final class LocalTarget implements ITypeConverter<Path> {
+    @Override
+    public Path convert(String text) {
+      var target = Path.of(text);
+      if (text.endsWith("/") && !Files.isDirectory(target)) {
+        throw new TypeConversionException("there is no folder " + text + " here; make it first");
+      }
+      return target;
+    }
   }
 
   /// Where a download goes. Others chose the file's path, so only a plain last name is taken of it,

@@ -21,7 +21,7 @@ final class RuleOptions extends ClusterOptions {
     }
   }
 
-  @Parameters(paramLabel = "FOLDER", description = "How paths begin, as logs/; / for all files.")
+  @Parameters(paramLabel = "FOLDER", description = "With its slash, as logs/; / for all files.")
   String folder = "";
 
   @Option(
@@ -61,6 +61,9 @@ final class RuleOptions extends ClusterOptions {
 
   @Option(names = "--remove", description = "Let the rule of the folder above hold again.")
   boolean remove;
+
+  @Option(names = "--prefix", description = "FOLDER is any beginning of paths, as logs/2026-.")
+  boolean anyPrefix;
 
   String prefix() {
     return FileNames.path(folder);
