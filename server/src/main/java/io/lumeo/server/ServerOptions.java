@@ -3,6 +3,7 @@ package io.lumeo.server;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.pools.PoolFormat;
 import io.lumeo.rest.client.RunningServer;
+import io.lumeo.storage.Units;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
@@ -41,8 +42,6 @@ public record ServerOptions(
   /// The path of a Unix socket has to fit `sockaddr_un`, with its final zero.
   private static final int MAX_SOCKET_PATH_BYTES = 107;
 
-  private static final int SECTOR_BYTES = 512;
-
   /// Those of a command line.
   public ServerOptions(
       Path directory,
@@ -78,7 +77,7 @@ public record ServerOptions(
       requireFits(nbd.socket().toAbsolutePath().toString());
     }
     Volumes.checkName(firstVolume);
-    if (firstVolumeBytes <= 0 || firstVolumeBytes % SECTOR_BYTES != 0) {
+    if (firstVolumeBytes <= 0 || firstVolumeBytes % Units.SECTOR_BYTES != 0) {
       throw new StorageException.InvalidArgument(
           "a volume of %d bytes is not possible; give --volume-size a positive multiple of 512 bytes"
               .formatted(firstVolumeBytes));

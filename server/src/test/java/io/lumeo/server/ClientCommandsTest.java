@@ -133,7 +133,8 @@ class ClientCommandsTest {
         .contains("3 files of /tree/ (9 B)", "1 for good", "say --yes");
     assertThat(cluster.lumeo("client delete -r tree --yes")).contains("deleted 3 files");
     assertThat(cluster.lumeo("client list -r tree")).contains("tree-2/d").doesNotContain("tree/");
-    assertThat(cluster.refused(ExitCode.USAGE, "client restore tree/")).contains("restore -r tree/");
+    assertThat(cluster.refused(ExitCode.USAGE, "client restore tree/"))
+        .contains("restore -r tree/");
     assertThat(cluster.lumeo("client restore -r tree/")).contains("restored 2 files");
 
     cluster.lumeo("client delete tree/a");

@@ -13,7 +13,6 @@ import picocli.CommandLine.TypeConversionException;
 /// `4096s` for sectors of 512 bytes. Units are powers of 1024; the `iB` may be left out.
 public record Size(long bytes) {
   private static final Pattern TEXT = Pattern.compile("([0-9]+(?:\\.[0-9]+)?)\\s*([A-Za-z]*)");
-  private static final int SECTOR = 512;
   private static final int SMALLEST_BLOCK = 64 << 10;
 
   /// Reads a size.
@@ -31,7 +30,7 @@ public record Size(long bytes) {
     try {
       bytes =
           unit.equalsIgnoreCase("s")
-              ? Units.bytes(number.multiply(BigDecimal.valueOf(SECTOR)), "B")
+              ? Units.bytes(number.multiply(BigDecimal.valueOf(Units.SECTOR_BYTES)), "B")
               : Units.bytes(
                   number, unit.isEmpty() ? "B" : unit.toUpperCase(Locale.ROOT).replace('I', 'i'));
     } catch (IllegalArgumentException e) {
@@ -74,7 +73,9 @@ public record Size(long bytes) {
 
     /// Users of `lvcreate -L 100` mean MiB, and would get a single extent.
     private static void checkUnitIsMeant(String text, long bytes) {
-      if (bytes < SMALLEST_BLOCK && bytes % SECTOR != 0 && text.equals(Long.toString(bytes))) {
+      if (bytes < SMALLEST_BLOCK
+          && bytes % Units.SECTOR_BYTES != 0
+          && text.equals(Long.toString(bytes))) {
         throw new IllegalArgumentException(
             "'%1$s' has no unit and means bytes; write %1$sM or %1$sG".formatted(text));
       }

@@ -17,6 +17,8 @@ import java.lang.foreign.MemorySegment;
 /// leave the bytes of one or the other, per byte. A call may block; none holds a lock that makes
 /// unrelated calls wait for its I/O.
 public interface BlockDevice extends Closeable {
+  /// What a disk writes whole or not at all, and the unit of sizes in the kernel's formats.
+  int SECTOR_BYTES = 512;
 
   /// The size now, in bytes. Devices that grow report the new size from the moment growth is
   /// durable.

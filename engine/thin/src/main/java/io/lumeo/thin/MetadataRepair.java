@@ -70,7 +70,7 @@ final class MetadataRepair {
         blockBytes(
             superblock == null
                 ? catalogue.dataBlockBytes()
-                : (long) superblock.dataBlockSectors() * DataBlocks.SECTOR_BYTES,
+                : (long) superblock.dataBlockSectors() * BlockDevice.SECTOR_BYTES,
             givenBlockBytes);
     long room = data.sizeBytes() / dataBlockBytes;
     long claimed = superblock == null ? 0 : superblock.dataMap().blockCount();

@@ -50,7 +50,7 @@ final class MetadataRestore {
   }
 
   long dataBlockBytes() {
-    return (long) dataBlockSectors * DataBlocks.SECTOR_BYTES;
+    return (long) dataBlockSectors * BlockDevice.SECTOR_BYTES;
   }
 
   /// Reads the rest and writes the metadata. Returns the devices that it has.

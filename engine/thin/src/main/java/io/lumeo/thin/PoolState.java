@@ -54,7 +54,7 @@ final class PoolState {
     this.metadataDevice = metadataDevice;
     this.data = data;
     this.options = options;
-    this.dataBlockBytes = (long) metadata.dataBlockSectors() * DataBlocks.SECTOR_BYTES;
+    this.dataBlockBytes = (long) metadata.dataBlockSectors() * BlockDevice.SECTOR_BYTES;
     if (options.readOnly()) {
       mode = PoolMode.READ_ONLY;
     } else if (metadata.needsCheck()) {

@@ -1,5 +1,6 @@
 package io.lumeo.thin;
 
+import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import java.util.Collections;
 import java.util.Set;
@@ -17,7 +18,7 @@ final class VolumeRules {
   /// Less than a number of 64 bits holds by the largest data block, so that where the last block of
   /// a volume ends is such a number too.
   private static final long MAX_BYTES =
-      Long.MAX_VALUE - (long) DataBlocks.MAX_SECTORS * DataBlocks.SECTOR_BYTES + 1;
+      Long.MAX_VALUE - (long) DataBlocks.MAX_SECTORS * BlockDevice.SECTOR_BYTES + 1;
 
   private VolumeRules() {}
 
@@ -67,7 +68,7 @@ final class VolumeRules {
   }
 
   static void checkSize(long sizeBytes) throws StorageException {
-    if (sizeBytes <= 0 || sizeBytes % DataBlocks.SECTOR_BYTES != 0) {
+    if (sizeBytes <= 0 || sizeBytes % BlockDevice.SECTOR_BYTES != 0) {
       throw new StorageException.InvalidArgument(
           "a volume of %d bytes is not possible; give a positive multiple of 512 bytes"
               .formatted(sizeBytes));

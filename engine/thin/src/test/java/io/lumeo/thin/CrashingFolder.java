@@ -1,5 +1,6 @@
 package io.lumeo.thin;
 
+import io.lumeo.block.BlockDevice;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.Fault;
 import java.io.IOException;
@@ -68,7 +69,7 @@ final class CrashingFolder {
     }
   }
 
-  private final CrashingDisk names = new CrashingDisk(CrashingDisk.SECTOR_BYTES);
+  private final CrashingDisk names = new CrashingDisk(BlockDevice.SECTOR_BYTES);
   private Map<String, Content> now;
 
   /// What was named how since the last sync of the folder, as it was then first.
@@ -128,7 +129,7 @@ final class CrashingFolder {
   }
 
   private void changeNames(NameChange change) throws IOException {
-    names.write(0, MemorySegment.ofArray(new byte[CrashingDisk.SECTOR_BYTES]));
+    names.write(0, MemorySegment.ofArray(new byte[BlockDevice.SECTOR_BYTES]));
     var changed = new HashMap<>(now);
     change.apply(changed);
     now = Map.copyOf(changed);

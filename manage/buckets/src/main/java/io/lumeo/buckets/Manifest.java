@@ -1,5 +1,6 @@
 package io.lumeo.buckets;
 
+import io.lumeo.storage.Units;
 import java.time.Instant;
 import java.util.regex.Pattern;
 
@@ -41,7 +42,8 @@ public record Manifest(
         UUID.matcher(volumeUuid).matches() && UUID.matcher(snapshotUuid).matches(),
         "a uuid is not valid");
     require(
-        sizeBytes > 0 && sizeBytes <= 1L << 62 && sizeBytes % 512 == 0, "its size is not valid");
+        sizeBytes > 0 && sizeBytes <= 1L << 62 && sizeBytes % Units.SECTOR_BYTES == 0,
+        "its size is not valid");
     require(dataBytes >= 0 && dataBytes <= sizeBytes, "it holds more than its size");
     require(chunks >= 0 && chunks <= ChunkIndex.MAX_CHUNKS, "it has too many chunks");
     require(Bucket.SUM.matcher(index).matches(), "its index has no sum");

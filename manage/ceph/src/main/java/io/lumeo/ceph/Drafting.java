@@ -13,6 +13,7 @@ import io.lumeo.storage.StorageFailure.AlreadyExists;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.Units;
 import io.lumeo.storage.Words;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -32,7 +33,6 @@ final class Drafting {
   private static final Pattern NAME =
       Pattern.compile("(?!\\.\\.?$)[A-Za-z0-9+_.][A-Za-z0-9+_.-]{0,126}");
   private static final Pattern TAG = Pattern.compile("[A-Za-z0-9+_.:/=@-]{1,255}");
-  private static final int SECTOR_BYTES = 512;
 
   private final PlanId id;
   private final CephClient client;
@@ -134,7 +134,7 @@ final class Drafting {
   }
 
   static void checkSize(long bytes) throws InvalidArgument {
-    if (bytes <= 0 || bytes % SECTOR_BYTES != 0) {
+    if (bytes <= 0 || bytes % Units.SECTOR_BYTES != 0) {
       throw new InvalidArgument(
           "a volume cannot have %d bytes; give a positive multiple of 512".formatted(bytes));
     }

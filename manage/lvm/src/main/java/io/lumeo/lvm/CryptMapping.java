@@ -2,6 +2,7 @@ package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Units;
 import io.lumeo.storage.Words;
 import java.time.Duration;
 import java.util.HashMap;
@@ -19,7 +20,6 @@ import java.util.regex.Pattern;
 record CryptMapping(
     String name, long offsetBytes, long sizeBytes, boolean asksForKey, boolean discards) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
-  private static final int SECTOR_BYTES = 512;
 
   /// In place of keys it writes zeros.
   private static final Command COMMAND =
@@ -74,8 +74,8 @@ record CryptMapping(
             fields.group("below"),
             new CryptMapping(
                 fields.group("name"),
-                Long.parseLong(fields.group("offset")) * SECTOR_BYTES,
-                Long.parseLong(fields.group("size")) * SECTOR_BYTES,
+                Long.parseLong(fields.group("offset")) * Units.SECTOR_BYTES,
+                Long.parseLong(fields.group("size")) * Units.SECTOR_BYTES,
                 fields.group("key").startsWith(":"),
                 fields.group("options").contains(" allow_discards")));
       }

@@ -5,6 +5,7 @@ import io.lumeo.storage.DeferredInterrupt;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.RunDigest;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Units;
 import io.lumeo.storage.VolumeParts;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
@@ -17,9 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// It is padded with zero targets, which take no space. Otherwise udev could take it for the
 /// volume's file system and mount it by uuid.
 final class DeviceParts implements VolumeParts {
-  private static final int SECTOR_BYTES = 512;
-  private static final int SECTORS_BEFORE = RunDigest.BEFORE_BYTES / SECTOR_BYTES;
-  private static final int SECTORS_BEHIND = RunDigest.BEHIND_BYTES / SECTOR_BYTES;
+  private static final int SECTORS_BEFORE = RunDigest.BEFORE_BYTES / Units.SECTOR_BYTES;
+  private static final int SECTORS_BEHIND = RunDigest.BEHIND_BYTES / Units.SECTOR_BYTES;
   private static final String AT_ONCE = "bs=1048576";
 
   private final HostCommands host;
@@ -63,12 +63,13 @@ final class DeviceParts implements VolumeParts {
     long at = SECTORS_BEFORE;
     for (var part : parts) {
       // Rounded, they would be other bytes, and the sums at both ends could still agree.
-      if (part.offset() % SECTOR_BYTES != 0 || part.lengthBytes() % SECTOR_BYTES != 0) {
+      if (part.offset() % Units.SECTOR_BYTES != 0 || part.lengthBytes() % Units.SECTOR_BYTES != 0) {
         throw new IllegalArgumentException(part + " is not made of whole sectors");
       }
-      long sectors = part.lengthBytes() / SECTOR_BYTES;
+      long sectors = part.lengthBytes() / Units.SECTOR_BYTES;
       table.append(
-          "%s %s linear %s %s\n".formatted(at, sectors, volume, part.offset() / SECTOR_BYTES));
+          "%s %s linear %s %s\n"
+              .formatted(at, sectors, volume, part.offset() / Units.SECTOR_BYTES));
       at += sectors;
     }
     return table.append(at).append(' ').append(SECTORS_BEHIND).append(" zero\n").toString();

@@ -2,6 +2,7 @@ package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Units;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -11,7 +12,6 @@ import java.util.regex.Pattern;
 ///
 /// @param type a GUID in a GPT, a number such as `0x83` in an MBR
 record Partition(int number, long offsetBytes, long sizeBytes, String type) {
-  private static final int SECTOR_BYTES = 512;
   private static final Pattern LINE =
       Pattern.compile("(\\d{1,9}) (\\d{1,16}) ([1-9]\\d{0,15}) ?(.*)");
 
@@ -35,8 +35,8 @@ record Partition(int number, long offsetBytes, long sizeBytes, String type) {
         .map(line ->
             new Partition(
                 Integer.parseInt(line.group(1)),
-                Long.parseLong(line.group(2)) * SECTOR_BYTES,
-                Long.parseLong(line.group(3)) * SECTOR_BYTES,
+                Long.parseLong(line.group(2)) * Units.SECTOR_BYTES,
+                Long.parseLong(line.group(3)) * Units.SECTOR_BYTES,
                 line.group(4)))
         .filter(partition -> !EXTENDED.contains(partition.type()))
         .toList();

@@ -1,5 +1,6 @@
 package io.lumeo.lvm;
 
+import io.lumeo.storage.Units;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +15,6 @@ import java.util.regex.Pattern;
 /// vg-pool-tpool: 0 819200 thin-pool 2 112/1024 0/6400 - rw discard_passdown queue_if_no_space - 256
 /// ```
 final class StatusParser {
-  private static final int SECTOR_BYTES = 512;
   private static final Pattern SPACES = Pattern.compile("\\s+");
 
   private StatusParser() {}
@@ -80,7 +80,7 @@ final class StatusParser {
   }
 
   private static TargetStatus thin(String mapped) {
-    return new TargetStatus.Thin(Long.parseLong(mapped) * SECTOR_BYTES);
+    return new TargetStatus.Thin(Long.parseLong(mapped) * Units.SECTOR_BYTES);
   }
 
   /// `<used>/<total> <metadata>`, or words: `Invalid`, `Overflow`, `Merge failed`, `Unknown`.
@@ -90,9 +90,9 @@ final class StatusParser {
     }
     var store = Fraction.parse(tokens.getFirst());
     return new TargetStatus.Snapshot(
-        store.used() * SECTOR_BYTES,
-        store.total() * SECTOR_BYTES,
-        Long.parseLong(tokens.get(1)) * SECTOR_BYTES);
+        store.used() * Units.SECTOR_BYTES,
+        store.total() * Units.SECTOR_BYTES,
+        Long.parseLong(tokens.get(1)) * Units.SECTOR_BYTES);
   }
 
   /// `112/1024`.

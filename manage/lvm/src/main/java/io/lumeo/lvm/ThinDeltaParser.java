@@ -3,6 +3,7 @@ package io.lumeo.lvm;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Units;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.util.ArrayList;
@@ -23,7 +24,6 @@ final class ThinDeltaParser implements WritableByteChannel {
       Pattern.compile(
           "<(same|different|left_only|right_only)\\b(?=[^>]*\\bbegin=\"(\\d{1,15})\")(?=[^>]*\\blength=\"(\\d{1,15})\")");
   private static final int LONGEST_TAG = 4096;
-  private static final int SECTOR_BYTES = 512;
 
   private final long commonBytes;
   private final StringBuilder tag = new StringBuilder();
@@ -72,7 +72,7 @@ final class ThinDeltaParser implements WritableByteChannel {
     var size = BLOCK_SIZE.matcher(one);
     var run = RUN.matcher(one);
     if (size.lookingAt()) {
-      blockBytes = Long.parseLong(size.group(1)) * SECTOR_BYTES;
+      blockBytes = Long.parseLong(size.group(1)) * Units.SECTOR_BYTES;
     } else if (one.equals("</superblock>")) {
       whole = blockBytes > 0;
     } else if (blockBytes > 0 && run.lookingAt()) {

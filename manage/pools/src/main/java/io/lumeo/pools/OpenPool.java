@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Units;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Progress;
 import io.lumeo.thin.Volume;
@@ -126,7 +127,7 @@ public class OpenPool implements Closeable {
 
   /// The kernel's status line, after a commit, as the kernel does it.
   public StatusView status() throws IOException {
-    long sectors = volumes.status().dataTotalBytes() / 512;
+    long sectors = volumes.status().dataTotalBytes() / Units.SECTOR_BYTES;
     return new StatusView("0 %d thin-pool %s".formatted(sectors, volumes.statusLine()));
   }
 

@@ -12,7 +12,6 @@ import java.util.List;
 /// @param written what has to be read from the snapshot
 /// @param emptied what only the older one maps: it now reads as zeroes
 public record Delta(List<Extent> written, List<Extent> emptied) {
-  private static final long SECTOR_BYTES = 512;
 
   /// The same in whole sectors, as block devices take it; Ceph tells single bytes. A sector that
   /// has changed in part counts as written.
@@ -45,11 +44,11 @@ public record Delta(List<Extent> written, List<Extent> emptied) {
   }
 
   private static long down(long offset) {
-    return offset - offset % SECTOR_BYTES;
+    return offset - offset % Units.SECTOR_BYTES;
   }
 
   private static long up(long offset) {
-    return down(offset + SECTOR_BYTES - 1);
+    return down(offset + Units.SECTOR_BYTES - 1);
   }
 
   /// The bytes to transfer.

@@ -8,6 +8,9 @@ import java.util.regex.Pattern;
 /// Reads and writes sizes and durations as they are typed, in the configuration and in commands.
 /// [Words] rounds them for display.
 public final class Units {
+  /// What Linux and LVM count in, whatever a disk's own sectors are. Volumes have whole ones.
+  public static final int SECTOR_BYTES = 512;
+
   private static final String PREFIXES = "KMGTPE";
   private static final Pattern DURATION_PART = Pattern.compile("([0-9]+)(ms|[smhdw])");
 

@@ -1,5 +1,6 @@
 package io.lumeo.benchmarks;
 
+import io.lumeo.block.BlockDevice;
 import io.lumeo.thin.PoolFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -12,7 +13,6 @@ final class LargePool {
   static final String VOLUME = "thin-0";
 
   private static final int BLOCK_BYTES = 64 << 10;
-  private static final int SECTOR_BYTES = 512;
 
   private LargePool() {}
 
@@ -30,7 +30,7 @@ final class LargePool {
           </device>
         </superblock>
         """
-            .formatted(BLOCK_BYTES / SECTOR_BYTES, 2 * mapped, mapped, mapped));
+            .formatted(BLOCK_BYTES / BlockDevice.SECTOR_BYTES, 2 * mapped, mapped, mapped));
     sparse(files.metadata(), metadataBytes(mapped));
     sparse(files.data(), 2 * mappedBytes);
     Program.run("thin_restore", "-i", xml.toString(), "-o", files.metadata().toString());

@@ -28,8 +28,6 @@ import org.jspecify.annotations.Nullable;
 /// **Threads.** All methods may be called by many threads at once; each operation is done as a
 /// whole.
 public final class CrashingDisk implements BlockDevice {
-  /// What a disk writes whole or not at all.
-  public static final int SECTOR_BYTES = 512;
 
   /// A write, or with no bytes a zeroing, that no flush has covered yet.
   private static final class Unflushed {

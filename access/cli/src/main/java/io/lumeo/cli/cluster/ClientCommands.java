@@ -1,7 +1,5 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.storage.Progress;
-import io.lumeo.cluster.protocol.FileQuery.Scope;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
@@ -12,8 +10,10 @@ import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.protocol.FileQuery.Scope;
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.fuse.FolderMount;
+import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -77,7 +77,8 @@ public final class ClientCommands {
               arity = "0..1",
               paramLabel = "PATH",
               defaultValue = "",
-              description = "Its path in the cluster, or a folder; a new one ends in / (default: its name).")
+              description =
+                  "Its path in the cluster, or a folder; a new one ends in / (default: its name).")
           String target,
       @Option(names = "--meta", paramLabel = "KEY=VALUE", description = "Metadata to keep with it.")
           @Nullable Map<String, String> metadata,
@@ -133,7 +134,13 @@ public final class ClientCommands {
             options,
             "download " + name,
             files -> {
-              FileNames.requireNoFolder(files, name, Scope.CURRENT, it -> "name one of its files, or copy all from a mount: lumeo client mount DIR " + it);
+              FileNames.requireNoFolder(
+                  files,
+                  name,
+                  Scope.CURRENT,
+                  it ->
+                      "name one of its files, or copy all from a mount: lumeo client mount DIR "
+                          + it);
               var found = FileNames.file(files, name);
               if (piped) {
                 files.read(found, 0, found.sizeBytes()).transferTo(console.bytes());
@@ -171,14 +178,21 @@ public final class ClientCommands {
       @Parameters(paramLabel = "FILE", description = FILE) String name,
       @Option(names = "--now", description = "For good: an id's version, or all of a path.")
           boolean now,
-      @Option(names = {"-r", "--recursive"}, description = "FILE may be a folder: all files in it. Asks first.")
+      @Option(
+              names = {"-r", "--recursive"},
+              description = "FILE may be a folder: all files in it. Asks first.")
           boolean recursive,
       @Option(
               names = {"-y", "--yes"},
               description = YES)
           boolean yes)
       throws StorageFailure, IOException {
-    change(options, "file.delete", "delete " + name, yes, (changes, bar) -> changes.delete(name, now, recursive, bar));
+    change(
+        options,
+        "file.delete",
+        "delete " + name,
+        yes,
+        (changes, bar) -> changes.delete(name, now, recursive, bar));
   }
 
   @Command(
@@ -187,14 +201,21 @@ public final class ClientCommands {
   void restore(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "FILE", description = FILE) String name,
-      @Option(names = {"-r", "--recursive"}, description = "FILE may be a folder: all that the trash has of it.")
+      @Option(
+              names = {"-r", "--recursive"},
+              description = "FILE may be a folder: all that the trash has of it.")
           boolean recursive,
       @Option(
               names = {"-y", "--yes"},
               description = "Replace a file without asking, if no rule keeps its versions.")
           boolean yes)
       throws StorageFailure, IOException {
-    change(options, "file.restore", "restore " + name, yes, (changes, bar) -> changes.restore(name, recursive, bar));
+    change(
+        options,
+        "file.restore",
+        "restore " + name,
+        yes,
+        (changes, bar) -> changes.restore(name, recursive, bar));
   }
 
   @Command(name = "abort", description = "Drops a resumable upload and its parts.")
@@ -220,7 +241,13 @@ public final class ClientCommands {
             options,
             "verify " + name,
             files -> {
-              FileNames.requireNoFolder(files, name, Scope.CURRENT, it -> "'lumeo cluster scrub' checks all disks, or name one of its files: lumeo client list -r " + it);
+              FileNames.requireNoFolder(
+                  files,
+                  name,
+                  Scope.CURRENT,
+                  it ->
+                      "'lumeo cluster scrub' checks all disks, or name one of its files: lumeo client list -r "
+                          + it);
               var file = FileNames.file(files, name);
               try (var bar = bar(options)) {
                 var flaws = files.verify(file, done -> bar.report(name, done, file.sizeBytes()));
@@ -298,7 +325,8 @@ public final class ClientCommands {
               description = YES)
           boolean yes)
       throws StorageFailure, IOException {
-    var made = change(options, "file.rule", options.what(), yes, (changes, _) -> changes.rule(options));
+    var made =
+        change(options, "file.rule", options.what(), yes, (changes, _) -> changes.rule(options));
     if (made instanceof FolderRule rule && rule.redundancy().coding() != null) {
       cluster(options)
           .administration()
@@ -339,8 +367,8 @@ public final class ClientCommands {
                 what,
                 files -> {
                   try (var bar = bar(options)) {
-                  var agreed = preparation.of(new FileChanges(files, console, yes), bar);
-                  return cluster.change(verb, "files", what, () -> make(what, agreed));
+                    var agreed = preparation.of(new FileChanges(files, console, yes), bar);
+                    return cluster.change(verb, "files", what, () -> make(what, agreed));
                   }
                 });
     options.output().to(console).done(outcome.sentence(), outcome.result());

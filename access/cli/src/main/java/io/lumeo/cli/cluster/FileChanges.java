@@ -1,20 +1,20 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.Words;
-import io.lumeo.cluster.protocol.FileQuery.Scope;
-import java.util.Optional;
 import io.lumeo.cli.Console;
 import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileQuery.Scope;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// The changes of `lumeo client`. Each first asks, if it would lose something.
 ///
@@ -50,7 +50,10 @@ record FileChanges(FileStore files, Console console, boolean yes) {
       return now ? changes.purge(console, yes) : changes.delete(console, yes);
     }
     FileNames.requireNoFolder(
-        files, name, scope, it -> "to delete all files in it: lumeo client delete -r " + (now ? "--now " : "") + it);
+        files,
+        name,
+        scope,
+        it -> "to delete all files in it: lumeo client delete -r " + (now ? "--now " : "") + it);
     var file = now ? FileNames.version(files, name) : FileNames.file(files, name);
     if (now || !file.latest()) {
       return purge(file, FileNames.isId(name) ? List.of(file) : versions(file.path()));
@@ -96,7 +99,10 @@ record FileChanges(FileStore files, Console console, boolean yes) {
       return new FolderChanges(files, folder.get(), progress).restore();
     }
     FileNames.requireNoFolder(
-        files, name, Scope.TRASH, it -> "to restore all its files from the trash: lumeo client restore -r " + it);
+        files,
+        name,
+        Scope.TRASH,
+        it -> "to restore all its files from the trash: lumeo client restore -r " + it);
     var named = FileNames.version(files, name);
     if (named.deleteMarker() || named.latest()) {
       return () -> restored(files.restore(named.path()));
@@ -121,7 +127,9 @@ record FileChanges(FileStore files, Console console, boolean yes) {
     var prefix = options.prefix();
     var rules = files.rules();
     var old = FolderRule.of(prefix, rules);
-    if (!options.anyPrefix && !prefix.equals(FileNames.asFolder(options.folder)) && !prefix.equals(old.prefix())) {
+    if (!options.anyPrefix
+        && !prefix.equals(FileNames.asFolder(options.folder))
+        && !prefix.equals(old.prefix())) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
           "a folder ends with a slash; write %s, or say --prefix for all paths that begin with %s"

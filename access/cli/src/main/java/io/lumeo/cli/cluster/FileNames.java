@@ -1,21 +1,21 @@
 package io.lumeo.cli.cluster;
 
-import picocli.CommandLine.TypeConversionException;
-import picocli.CommandLine.ITypeConverter;
-import io.lumeo.storage.Words;
-import io.lumeo.cluster.protocol.FileQuery.Scope;
-import io.lumeo.cluster.protocol.FileQuery;
-import java.util.function.UnaryOperator;
-import java.util.Optional;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileQuery.Scope;
 import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
 
 /// How people name the files of a cluster: by id, or by a path that may begin with `/`.
 final class FileNames {
@@ -67,13 +67,17 @@ final class FileNames {
       if (folder.isPresent()) {
         throw new ClusterException(
             Code.INVALID,
-            "it is a folder; " + remedy.apply(Words.quoted(folder.get().isEmpty() ? "/" : folder.get())));
+            "it is a folder; "
+                + remedy.apply(Words.quoted(folder.get().isEmpty() ? "/" : folder.get())));
       }
     }
   }
 
   private static boolean isFile(FileStore files, String name, Scope scope) throws IOException {
-    return files.head(path(name)).filter(it -> scope != Scope.CURRENT || !it.deleteMarker()).isPresent();
+    return files
+        .head(path(name))
+        .filter(it -> scope != Scope.CURRENT || !it.deleteMarker())
+        .isPresent();
   }
 
   /// A version that has bytes.

@@ -1,6 +1,5 @@
 package io.lumeo.cli.cluster;
 
-import java.util.function.Supplier;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.cluster.FileChanges.Agreed;
 import io.lumeo.cli.cluster.FileChanges.Outcome;
@@ -15,6 +14,7 @@ import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /// Deletes or restores all files of a folder, one after another. They are counted first, and what
 /// is uploaded after that is left alone. A change that breaks off can be repeated.

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.storage.StorageFailure.InvalidArgument;
+import io.lumeo.storage.Units;
 import io.lumeo.storage.Words;
 import java.util.Collection;
 import java.util.regex.Pattern;
@@ -11,7 +12,6 @@ final class Forms {
   private static final Pattern NAME =
       Pattern.compile("(?!\\.\\.?$)[A-Za-z0-9+_.][A-Za-z0-9+_.-]{0,126}");
   private static final Pattern TAG = Pattern.compile("[A-Za-z0-9+_.:/=@-]{1,255}");
-  private static final int SECTOR_BYTES = 512;
 
   private Forms() {}
 
@@ -34,7 +34,7 @@ final class Forms {
   }
 
   static void checkSize(long bytes) throws InvalidArgument {
-    if (bytes <= 0 || bytes % SECTOR_BYTES != 0) {
+    if (bytes <= 0 || bytes % Units.SECTOR_BYTES != 0) {
       throw new InvalidArgument(
           "a volume cannot have %d bytes; give a positive multiple of 512".formatted(bytes));
     }

@@ -3,6 +3,7 @@ package io.lumeo.cluster.store;
 import static java.lang.foreign.MemoryLayout.PathElement.groupElement;
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
+import io.lumeo.block.BlockDevice;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
@@ -14,8 +15,7 @@ final class Bytes {
   static final ValueLayout.OfInt U32 = ValueLayout.JAVA_INT_UNALIGNED.withOrder(LITTLE_ENDIAN);
   static final ValueLayout.OfLong U64 = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(LITTLE_ENDIAN);
 
-  /// What a disk writes whole or not at all.
-  static final int SECTOR = 512;
+  static final int SECTOR = BlockDevice.SECTOR_BYTES;
 
   /// What has one checksum in the data.
   static final int PAGE = 4096;

@@ -1,5 +1,6 @@
 package io.lumeo.forecasts;
 
+import io.lumeo.storage.Units;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,6 @@ public record DiskRates(
     @Nullable Double writeLatencySeconds,
     double queueDepth,
     double busy) {
-  private static final int SECTOR_BYTES = 512;
   private static final long WRAP = 1L << 32;
 
   /// The rates between two readings; empty if no time has passed, or the device was recreated and
@@ -52,8 +52,8 @@ public record DiskRates(
         new DiskRates(
             reads / seconds,
             writes / seconds,
-            readSectors * SECTOR_BYTES / seconds,
-            writtenSectors * SECTOR_BYTES / seconds,
+            readSectors * Units.SECTOR_BYTES / seconds,
+            writtenSectors * Units.SECTOR_BYTES / seconds,
             latency(readMillis, reads),
             latency(writeMillis, writes),
             queueMillis / 1000.0 / seconds,
