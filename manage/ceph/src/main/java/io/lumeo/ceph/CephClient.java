@@ -44,6 +44,10 @@ record CephClient(Commands commands, CephSettings settings) {
     return line("ceph", "--connect-timeout=" + CONNECT_SECONDS, arguments);
   }
 
+  List<String> rados(Namespace namespace, String... arguments) {
+    return rados(namespace.pool().name(), namespace.name(), arguments);
+  }
+
   List<String> rados(String pool, String namespace, String... arguments) {
     var all = new ArrayList<>(List.of("--pool", pool));
     if (!namespace.isEmpty()) {

@@ -4,20 +4,23 @@ import io.lumeo.commands.Command;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.Words;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /// Asks a cluster what it has. A look costs a few processes for each namespace, however many images
-/// that holds. What Ceph says only of one image at a time never changes, and is asked once. Safe
-/// for use by several threads.
+/// that holds. Safe for use by several threads.
 final class CephReader {
   /// `rbd` opens every image that it lists.
   private static final Duration LISTING = Duration.ofMinutes(10);
@@ -29,16 +32,28 @@ final class CephReader {
 
   private static final int LISTINGS = 3;
 
+  /// `rados getomapval` fails so, with the status of every other failure.
+  private static final Pattern NO_KEY = Pattern.compile("(?m)^No such key: ");
+
+  /// Among [Facts], that there is none.
+  private static final long NONE = -1;
+
   private final CephClient client;
 
-  /// By the uuids of the namespaces, then by keys; each look drops what is gone.
-  private final Map<String, Map<String, Long>> trashedSizes = new ConcurrentHashMap<>();
+  private final Facts trashedSizes;
 
-  private final Map<String, Map<String, Optional<Instant>>> snapshotTimes =
-      new ConcurrentHashMap<>();
+  /// In seconds since 1970.
+  private final Facts snapshotTimes;
 
-  CephReader(CephClient client) {
+  /// Their ids.
+  private final Facts dataPools;
+
+  /// @param folder where [Facts] are kept
+  CephReader(CephClient client, Path folder) {
     this.client = client;
+    this.trashedSizes = new Facts(folder.resolve("trashed-sizes"));
+    this.snapshotTimes = new Facts(folder.resolve("snapshot-times"));
+    this.dataPools = new Facts(folder.resolve("data-pools"));
   }
 
   OsdMap osdMap() throws StorageFailure {
@@ -53,10 +68,12 @@ final class CephReader {
   }
 
   /// Those of the pools that are looked after.
-  List<Namespace> namespaces(OsdMap map) throws StorageFailure {
+  ///
+  /// @param warnings hears of those that are left out
+  List<Namespace> namespaces(OsdMap map, Consumer<String> warnings) throws StorageFailure {
     var wanted = client.settings().pools();
     for (var name : wanted) {
-      if (map.pools().stream().noneMatch(pool -> pool.name().equals(name))) {
+      if (map.pool(name).isEmpty()) {
         throw new NotFound(
             "Ceph has no pool '%s'; mend 'pools' in the configuration"
                 .formatted(Words.printable(name)));
@@ -64,26 +81,89 @@ final class CephReader {
     }
     var found = new ArrayList<Namespace>();
     for (var pool : map.pools()) {
-      // rbd would take any other name for an option, or for another spec.
-      boolean isAddressable = pool.name().matches("[^-/@][^/@]*");
-      if (isAddressable && (wanted.isEmpty() ? pool.holdsImages() : wanted.contains(pool.name()))) {
-        found.add(new Namespace(map.fsid(), pool, ""));
+      if (client.settings().looksAfter(pool) && isAddressable(pool.name(), "", warnings)) {
+        found.add(map.whole(pool));
         for (var row : client.ask(client.rbd("namespace", "ls", pool.name())).each()) {
-          found.add(new Namespace(map.fsid(), pool, row.at("name").text()));
+          var name = row.at("name").text();
+          if (isAddressable(name, pool.name() + "/", warnings)) {
+            found.add(new Namespace(map.fsid(), pool, name));
+          }
         }
       }
     }
     return found;
   }
 
-  Listing list(Namespace namespace) throws StorageFailure {
+  /// The pool with this uuid, if it is of interest only for the data of images.
+  Optional<Namespace> dataPool(OsdMap map, String uuid) {
+    return map.pools().stream()
+        .filter(pool -> !client.settings().looksAfter(pool) && Namespace.isAddressable(pool.name()))
+        .map(map::whole)
+        .filter(pool -> pool.uuid().equals(uuid))
+        .findFirst();
+  }
+
+  private static boolean isAddressable(String name, String prefix, Consumer<String> warnings) {
+    boolean is = Namespace.isAddressable(name);
+    if (!is) {
+      warnings.accept(
+          "the images of '%s' are left out, as rbd would misread that name; it must have no '/' or '@', and not start with '-'"
+              .formatted(Words.printable(prefix + name)));
+    }
+    return is;
+  }
+
+  /// Only the images of these paths, at a few processes each. Of their snapshots only those that
+  /// are named have their labels.
+  Listing read(OsdMap map, Namespace namespace, List<String> paths) throws StorageFailure {
+    var images = new ArrayList<Image>();
+    var labels = new HashMap<String, Label>();
+    for (var name : paths.stream().map(Item::imageIn).distinct().toList()) {
+      var info = askUnlessGone(client.rbd("info", namespace.spec(name)));
+      if (!info.at("id").isThere()) {
+        continue;
+      }
+      var snapshots =
+          info.at("snapshot_count").whole() == 0
+              ? List.<Answer>of()
+              : client.ask(client.rbd("snap", "ls", namespace.spec(name))).each();
+      var image = Image.of(name, info, snapshots, map);
+      images.add(image);
+      var own = label(namespace, image.id());
+      labels.put(image.id(), own);
+      for (var snapshot : image.snapshots()) {
+        // An image that receives a copy may have handed it to its newest snapshot.
+        if (paths.contains(name + "@" + snapshot.name())
+            || (own.name() != null && snapshot.equals(image.snapshots().getLast()))) {
+          var key = Item.key(image, snapshot);
+          labels.put(key, label(namespace, key));
+        }
+      }
+    }
+    return Listing.of(namespace, images, labels, List.of(), Set.of());
+  }
+
+  private Label label(Namespace namespace, String key) throws StorageFailure {
+    var command = Command.of(client.rados(namespace, "getomapval", Label.OBJECT, key));
+    var result = client.run(command);
+    if (NO_KEY.matcher(result.stdout() + result.stderr()).find()) {
+      return Label.NONE;
+    }
+    try {
+      return Label.inDump(client.output(command, result).lines().toList()).orElse(Label.NONE);
+    } catch (NotFound _) {
+      return Label.NONE; // nothing in this namespace has one yet
+    }
+  }
+
+  /// All of a namespace, which opens every image.
+  Listing list(OsdMap map, Namespace namespace) throws StorageFailure {
+    if (!client.settings().looksAfter(namespace.pool())) {
+      return Listing.empty(namespace);
+    }
     var images = large(CephClient.query(client.rbd("ls", "--long", namespace.spec())));
     var trash = CephClient.query(client.rbd("trash", "ls", namespace.spec()));
-    var labels =
-        large(
-            Command.of(
-                client.rados(
-                    namespace.pool().name(), namespace.name(), "listomapvals", Label.OBJECT)));
+    var labels = large(Command.of(client.rados(namespace, "listomapvals", Label.OBJECT)));
     var host = client.ahead(List.of(images, trash, labels));
     var listed = host.run(images);
     for (int attempt = 1;
@@ -120,7 +200,46 @@ final class CephReader {
                 warnings.add(
                     "the label %s in %s cannot be read, so its tags are lost"
                         .formatted(Words.printable(key), namespace.spec())));
-    return Listing.of(namespace, all, parsed, warnings, unreadable);
+    return Listing.of(
+        namespace, withDataPools(map, namespace, all, warnings), parsed, warnings, unreadable);
+  }
+
+  private List<Image> withDataPools(
+      OsdMap map, Namespace namespace, List<Image> images, List<String> warnings)
+      throws StorageFailure {
+    if (!map.mayHaveDataPool(namespace.pool())) {
+      return images;
+    }
+    var ids =
+        dataPools.of(
+            namespace,
+            images.stream().map(Image::id).toList(),
+            Facts.MOST_ASKED,
+            id -> {
+              var pool = map.pool(infoById(namespace, id).at("data_pool").textOr(""));
+              return Map.of(id, pool.map(OsdMap.RadosPool::id).orElse(NONE));
+            });
+    if (ids.size() < images.size()) {
+      warnings.add(
+          "%d images of %s count as having no data pool until a later look has asked"
+              .formatted(images.size() - ids.size(), namespace.spec()));
+    }
+    return images.stream()
+        .map(it -> it.withDataPool(map.pool(ids.getOrDefault(it.id(), NONE)).orElse(null)))
+        .toList();
+  }
+
+  /// Where the new images of a pool get their data, if that is another.
+  Optional<OsdMap.RadosPool> defaultDataPool(OsdMap map, OsdMap.RadosPool pool)
+      throws StorageFailure {
+    if (map.mayHaveDataPool(pool)) {
+      for (var option : client.ask(client.rbd("config", "pool", "list", pool.name())).each()) {
+        if (option.at("name").text().equals("rbd_default_data_pool")) {
+          return map.pool(option.at("value").text()).filter(other -> other.id() != pool.id());
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   /// Its time and output grow with the images of a namespace.
@@ -129,52 +248,69 @@ final class CephReader {
   }
 
   private List<Image> trashed(Namespace namespace, Answer rows) throws StorageFailure {
-    var known = trashedSizes.getOrDefault(namespace.uuid(), Map.of());
-    var sizes = new HashMap<String, Long>();
-    var images = new ArrayList<Image>();
+    var names = new LinkedHashMap<String, String>();
     for (var row : rows.each()) {
-      var id = row.at("id").text();
-      var size = known.get(id);
-      if (size == null) {
-        var info =
-            askUnlessGone(
-                client.rbd(
-                    "info",
-                    "--pool",
-                    namespace.pool().name(),
-                    "--namespace",
-                    namespace.name(),
-                    "--image-id",
-                    id));
-        if (!info.isThere()) {
-          continue;
-        }
-        size = info.at("size").whole();
-      }
-      sizes.put(id, size);
-      images.add(new Image(id, row.at("name").text(), size, "", false, true, List.of()));
+      names.put(row.at("id").text(), row.at("name").text());
     }
-    trashedSizes.put(namespace.uuid(), sizes);
+    var sizes =
+        trashedSizes.of(
+            namespace,
+            names.keySet(),
+            names.size(),
+            id -> {
+              var info = infoById(namespace, id);
+              return info.isThere() ? Map.of(id, info.at("size").whole()) : Map.of();
+            });
+    var images = new ArrayList<Image>();
+    names.forEach((id, name) -> {
+      var size = sizes.get(id);
+      if (size != null) {
+        images.add(new Image(id, name, size, "", false, true, List.of(), null));
+      }
+    });
     return images;
   }
 
-  /// When the snapshots that others took were taken, by their keys.
-  Map<String, Optional<Instant>> snapshotTimes(Listing listing) throws StorageFailure {
-    var known = new HashMap<>(snapshotTimes.getOrDefault(listing.namespace().uuid(), Map.of()));
-    var times = new HashMap<String, Optional<Instant>>();
-    for (var item : listing.all()) {
-      if (item.isSnapshot() && item.label().createdAt() == null && item.isAddressable()) {
-        if (!known.containsKey(item.key())) {
-          for (var row :
-              askUnlessGone(client.rbd("snap", "ls", listing.namespace().spec(item.image().name())))
-                  .each()) {
-            known.put(item.image().id() + "." + row.at("id").whole(), row.at("timestamp").time());
+  private Answer infoById(Namespace namespace, String id) throws StorageFailure {
+    return askUnlessGone(
+        client.rbd(
+            "info",
+            "--pool",
+            namespace.pool().name(),
+            "--namespace",
+            namespace.name(),
+            "--image-id",
+            id));
+  }
+
+  /// When the snapshots that others took were taken, by their keys, as far as that is known.
+  Map<String, Instant> snapshotTimes(Listing listing) throws StorageFailure {
+    var images = new LinkedHashMap<String, Image>();
+    listing.all().stream()
+        .filter(it -> it.isSnapshot() && it.label().createdAt() == null && it.isAddressable())
+        .forEach(it -> images.put(it.key(), it.image()));
+    var times = new HashMap<String, Instant>();
+    snapshotTimes
+        .of(
+            listing.namespace(),
+            images.keySet(),
+            Facts.MOST_ASKED,
+            key -> snapshotTimes(listing.namespace(), Objects.requireNonNull(images.get(key))))
+        .forEach((key, seconds) -> {
+          if (seconds != NONE) {
+            times.put(key, Instant.ofEpochSecond(seconds));
           }
-        }
-        times.put(item.key(), known.getOrDefault(item.key(), Optional.empty()));
-      }
+        });
+    return times;
+  }
+
+  private Map<String, Long> snapshotTimes(Namespace namespace, Image image) throws StorageFailure {
+    var times = new HashMap<String, Long>();
+    for (var row : askUnlessGone(client.rbd("snap", "ls", namespace.spec(image.name()))).each()) {
+      times.put(
+          image.id() + "." + row.at("id").whole(),
+          row.at("timestamp").time().map(Instant::getEpochSecond).orElse(NONE));
     }
-    snapshotTimes.put(listing.namespace().uuid(), times);
     return times;
   }
 

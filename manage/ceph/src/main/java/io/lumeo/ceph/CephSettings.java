@@ -58,6 +58,11 @@ record CephSettings(
             .toList());
   }
 
+  /// Whether the images of a pool are shown. An erasure-coded one can hold only their data.
+  boolean looksAfter(OsdMap.RadosPool pool) {
+    return pool.isReplicated() && (pools.isEmpty() ? pool.isForRbd() : pools.contains(pool.name()));
+  }
+
   Commands commands() throws InvalidArgument {
     if (client.isEmpty()) {
       return sudo ? LocalCommands.throughSudo() : LocalCommands.direct();

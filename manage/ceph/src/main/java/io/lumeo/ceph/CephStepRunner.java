@@ -13,39 +13,76 @@ import io.lumeo.storage.StorageFailure.Busy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Runs the steps of one plan. For one thread.
 ///
 /// Listing a namespace opens every image in it. So a new plan, which was just drafted again, goes
-/// by exit statuses, and lists only after a failure; one that was cut lists before every step.
+/// by exit statuses, and lists only after a failure; one that was cut, or whose [Lease] has run
+/// out, lists before every step.
 final class CephStepRunner implements StepRunner<Step> {
   /// A little longer than the limit in the step itself.
   private static final Duration AT_ONCE = Duration.ofMinutes(1);
 
   private final CephClient client;
   private final CephReader reader;
+  private final Source source;
   private final Draft<Step> draft;
+  private final @Nullable Lease lease;
   private final boolean isResumed;
   private final List<String> effects = new ArrayList<>();
-  private Listing listing;
 
+  /// By the uuids of the namespaces.
+  private final Map<String, Listing> listings = new LinkedHashMap<>();
+
+  private boolean isStale;
+
+  /// Lists a namespace whole.
+  interface Source {
+    Listing list(Namespace namespace) throws StorageFailure;
+  }
+
+  /// @param seen what was read of the namespaces of the plan under its locks
+  /// @param lease null if the plan needs none
   CephStepRunner(
-      CephClient client, CephReader reader, Listing listing, Draft<Step> draft, boolean isResumed) {
+      CephClient client,
+      CephReader reader,
+      Source source,
+      List<Listing> seen,
+      Draft<Step> draft,
+      @Nullable Lease lease,
+      boolean isResumed) {
     this.client = client;
     this.reader = reader;
-    this.listing = listing;
+    this.source = source;
     this.draft = draft;
+    this.lease = lease;
     this.isResumed = isResumed;
+    this.isStale = isResumed;
+    seen.forEach(listing -> listings.put(listing.namespace().uuid(), listing));
   }
 
   @Override
   public void look() throws StorageFailure {
-    listing = reader.list(listing.namespace());
+    for (var entry : listings.entrySet()) {
+      entry.setValue(source.list(entry.getValue().namespace()));
+    }
+  }
+
+  private Listing listing(String namespace) {
+    return Objects.requireNonNull(listings.get(namespace));
+  }
+
+  private Listing listing(Step step) {
+    return listing(step.namespace());
   }
 
   @Override
@@ -67,7 +104,7 @@ final class CephStepRunner implements StepRunner<Step> {
 
   /// An image whose removal was cut cannot be opened, only removed again.
   private boolean isHalfRemoved(Step step) {
-    return step.action() == Step.Action.REMOVE && listing.unreadable().contains(step.path());
+    return step.action() == Step.Action.REMOVE && listing(step).unreadable().contains(step.path());
   }
 
   @Override
@@ -78,7 +115,7 @@ final class CephStepRunner implements StepRunner<Step> {
       case LABEL -> item.filter(it -> Json.text(it.label()).equals(step.value())).isPresent();
       case RENAME ->
           step.key().isEmpty()
-              ? item.isEmpty() && listing.byPath(step.value()).isPresent()
+              ? item.isEmpty() && listing(step).byPath(step.value()).isPresent()
               : item.filter(it -> it.path().equals(step.value())).isPresent();
       case EXTEND, SHRINK ->
           item.filter(it -> it.sizeBytes() == Long.parseLong(step.value())).isPresent();
@@ -87,7 +124,7 @@ final class CephStepRunner implements StepRunner<Step> {
                   it -> it.tags().contains(Item.PROTECTED) == Boolean.parseBoolean(step.value()))
               .isPresent();
       case RESTORE -> item.filter(it -> !it.image().inCephsTrash()).isPresent();
-      case REMOVE -> item.isEmpty() && !listing.mayLack(step.path());
+      case REMOVE -> item.isEmpty() && !listing(step).mayLack(step.path());
       // That snapshots are of one instant can only be seen at that instant.
       case SNAPSHOT_AT_ONCE, ROLL_BACK, REPEATABLE -> false;
     };
@@ -100,26 +137,31 @@ final class CephStepRunner implements StepRunner<Step> {
         : isToBeEnded(step) || isDone(step);
   }
 
-  private List<String> taken(Step step) {
-    return step.paths().stream().filter(path -> listing.byPath(path).isPresent()).toList();
+  private List<Step.Target> taken(Step step) {
+    return step.targets().stream()
+        .filter(it -> listing(it.namespace()).byPath(it.path()).isPresent())
+        .toList();
   }
 
   private Optional<Item> find(Step step) {
-    return step.key().isEmpty() ? listing.byPath(step.path()) : listing.byKey(step.key());
+    return step.key().isEmpty()
+        ? listing(step).byPath(step.path())
+        : listing(step).byKey(step.key());
   }
 
   @Override
   public boolean isMoot() {
-    var keys = draft.steps().stream().map(Step::key).filter(key -> !key.isEmpty()).toList();
-    return !keys.isEmpty()
-        && listing.unreadable().isEmpty()
-        && keys.stream().allMatch(key -> listing.byKey(key).isEmpty());
+    var steps = draft.steps().stream().filter(step -> !step.key().isEmpty()).toList();
+    return !steps.isEmpty()
+        && steps.stream()
+            .allMatch(step -> listing(step).unreadable().isEmpty() && find(step).isEmpty());
   }
 
   /// Commands go by names, which may be another image's by now; and it may be held or in use.
   @Override
   public Optional<String> hindrance(Step step) throws StorageFailure {
-    if (!isResumed || step.key().isEmpty()) {
+    isStale |= lease != null && lease.renew();
+    if (!isStale || step.key().isEmpty()) {
       return Optional.empty();
     }
     look();
@@ -149,9 +191,9 @@ final class CephStepRunner implements StepRunner<Step> {
       case LABEL -> !List.of(step.value(), step.undo().getLast()).contains(Json.text(item.label()));
       case SHRINK -> step.value().equals("0") && !item.label().hidden();
       case ROLL_BACK ->
-          listing
+          listing(step)
               .byKey(step.value())
-              .filter(it -> spec(it.path()).equals(step.arguments().getLast()))
+              .filter(it -> spec(step, it.path()).equals(step.arguments().getLast()))
               .isEmpty();
       default -> false;
     };
@@ -173,17 +215,17 @@ final class CephStepRunner implements StepRunner<Step> {
     if (step.action() == Step.Action.SNAPSHOT_AT_ONCE) {
       checkOneInstant(step);
     } else if (step.action() == Step.Action.REMOVE && !step.key().isEmpty()) {
-      forget(step.key());
+      forget(listing(step), step.key());
     }
   }
 
   /// An option and a spec for each. The hook of `rbd-nbd` would freeze again what is frozen.
   private String snapshots(Step step) {
     int frozen = Integer.parseInt(step.value());
-    return IntStream.range(0, step.paths().size())
+    return IntStream.range(0, step.targets().size())
         .mapToObj(i ->
             (i < frozen ? "--skip-quiesce\n" : "--no-progress\n")
-                + spec(step.paths().get(i))
+                + spec(step.targets().get(i))
                 + "\n")
         .collect(Collectors.joining());
   }
@@ -191,18 +233,22 @@ final class CephStepRunner implements StepRunner<Step> {
   /// The rollback may have ended after Lumeo did, and the image been used since.
   private void keepWhatIsThere(Step step) throws StorageFailure {
     var path = step.path() + "@lumeo-before-finish-" + new PlanId(draft.plan().id()).brief();
-    if (listing.byPath(path).isEmpty()) {
-      client.expectSuccess(Command.of(client.rbd("snap", "create", "--no-progress", spec(path))));
+    if (listing(step).byPath(path).isEmpty()) {
+      client.expectSuccess(
+          Command.of(client.rbd("snap", "create", "--no-progress", spec(step, path))));
     }
     effects.add(
-        "what the image held before the rollback was finished is kept in %s".formatted(spec(path)));
+        "what the image held before the rollback was finished is kept in %s"
+            .formatted(spec(step, path)));
   }
 
   private void checkOneInstant(Step step) throws StepFailed, StorageFailure {
-    int last = step.paths().size() - 1;
-    for (var path : step.paths().subList(Math.min(Integer.parseInt(step.value()), last), last)) {
-      var names = path.split("@", 2);
-      if (!reader.isUnchangedSince(listing.namespace(), names[0], names[1], true)) {
+    int last = step.targets().size() - 1;
+    for (var target :
+        step.targets().subList(Math.min(Integer.parseInt(step.value()), last), last)) {
+      var names = target.path().split("@", 2);
+      if (!reader.isUnchangedSince(
+          listing(target.namespace()).namespace(), names[0], names[1], true)) {
         throw new StepFailed(
             new Busy(
                 "'%s' was written while the snapshots were taken, so they are not of one instant; freeze it where it is used, as a policy's hooks can"
@@ -212,35 +258,37 @@ final class CephStepRunner implements StepRunner<Step> {
   }
 
   /// Ids never come back, so a label that stays does no harm. A full pool would wait.
-  private void forget(String key) throws StorageFailure {
+  private void forget(Listing listing, String key) throws StorageFailure {
     var namespace = listing.namespace();
     boolean isLabelled =
         listing.byKey(key).filter(item -> !item.label().equals(Label.NONE)).isPresent();
     if (isLabelled && !namespace.pool().isFull()) {
-      var _ =
-          client.run(
-              Command.of(
-                  client.rados(
-                      namespace.pool().name(), namespace.name(), "rmomapkey", Label.OBJECT, key)));
+      var _ = client.run(Command.of(client.rados(namespace, "rmomapkey", Label.OBJECT, key)));
     }
   }
 
   @Override
   public void takeBack(Step step) throws StorageFailure {
+    if (lease != null && lease.renew()) {
+      look();
+      if (!isToBeSeen(step)) {
+        return;
+      }
+    }
     if (step.action() != Step.Action.SNAPSHOT_AT_ONCE) {
       client.expectSuccess(command(step, step.undo()));
       return;
     }
-    for (var path : taken(step)) {
+    for (var target : taken(step)) {
       client.expectSuccess(
-          Command.of(Stream.concat(step.undo().stream(), Stream.of(spec(path))).toList()));
+          Command.of(Stream.concat(step.undo().stream(), Stream.of(spec(target))).toList()));
     }
   }
 
   private Command command(Step step, List<String> arguments) throws StorageFailure {
     var line = new ArrayList<>(arguments);
     if (line.contains(Step.NEW_KEY)) {
-      line.set(line.indexOf(Step.NEW_KEY), keyOfNew(step.path()));
+      line.set(line.indexOf(Step.NEW_KEY), keyOfNew(step));
     }
     return switch (step.action()) {
       case REMOVE, EXTEND, SHRINK, ROLL_BACK, REPEATABLE ->
@@ -249,22 +297,26 @@ final class CephStepRunner implements StepRunner<Step> {
     };
   }
 
-  private String keyOfNew(String path) throws StorageFailure {
-    var names = path.split("@", 2);
-    var id = client.ask(client.rbd("info", spec(names[0]))).at("id").text();
+  private String keyOfNew(Step step) throws StorageFailure {
+    var names = step.path().split("@", 2);
+    var id = client.ask(client.rbd("info", spec(step, names[0]))).at("id").text();
     if (names.length == 1) {
       return id;
     }
-    for (var row : client.ask(client.rbd("snap", "ls", spec(names[0]))).each()) {
+    for (var row : client.ask(client.rbd("snap", "ls", spec(step, names[0]))).each()) {
       if (row.at("name").text().equals(names[1])) {
         return id + "." + row.at("id").whole();
       }
     }
-    throw Listing.gone(path, listing.namespace().spec());
+    throw Listing.gone(step.path(), listing(step).namespace().spec());
   }
 
-  private String spec(String path) {
-    return listing.namespace().spec(path);
+  private String spec(Step step, String path) {
+    return listing(step).namespace().spec(path);
+  }
+
+  private String spec(Step.Target target) {
+    return listing(target.namespace()).namespace().spec(target.path());
   }
 
   /// A draft knows the uuids of what it makes.

@@ -22,6 +22,7 @@ import io.lumeo.storage.PlanJournal;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.AlreadyExists;
 import io.lumeo.storage.StorageFailure.Moved;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageSystem;
@@ -41,10 +42,10 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The RBD images of one Ceph cluster as a [StorageSystem]. Safe for use by several threads.
@@ -56,15 +57,16 @@ final class CephSystem implements StorageSystem {
   private final String name;
   private final CephClient client;
   private final CephReader reader;
+  private final Directory directory;
   private final UnusedImages unused;
   private final Diffs diffs;
   private final Exports exports;
   private final ServedClones clones;
   private final PlanJournal<Step> journal;
-  private final ChangeLocks locks;
+  private final Locks locks;
   private final InstantSource clock;
 
-  /// Says where things are, and what advice goes by.
+  /// What advice goes by.
   private volatile @Nullable Look lastLook;
 
   private volatile @Nullable Poll lastPoll;
@@ -75,18 +77,20 @@ final class CephSystem implements StorageSystem {
 
   private record Recent(Instant takenAt, OsdMap map) {}
 
-  /// @param state the folder of journals and locks
+  /// @param state the folder of journals, locks and [Facts]
   CephSystem(
       String name, CephClient client, VolumeInspector host, Path state, InstantSource clock) {
     this.name = name;
     this.client = client;
-    this.reader = new CephReader(client);
+    this.reader = new CephReader(client, state.resolve("facts").resolve(name));
+    this.directory = new Directory(name, reader);
     this.unused = new UnusedImages(reader);
     this.diffs = new Diffs(client);
     this.exports = new Exports(client);
     this.clones = new ServedClones(client, reader, host);
     this.journal = new PlanJournal<>(state.resolve("plans").resolve(name), Step.class);
-    this.locks = new ChangeLocks(state.resolve("locks").resolve(name));
+    var folder = state.resolve("locks").resolve(name);
+    this.locks = new Locks(name, client, new ChangeLocks(folder), folder, clock);
     this.clock = clock;
   }
 
@@ -108,7 +112,7 @@ final class CephSystem implements StorageSystem {
   }
 
   private Look look(boolean withSizes) throws StorageFailure {
-    var look = Look.take(client, reader, clock.instant(), withSizes);
+    var look = Look.take(client, reader, directory, clock.instant(), withSizes);
     lastLook = look;
     lastMap = new Recent(look.takenAt(), look.map());
     lastPoll = new Poll(look.takenAt(), look.map(), look.figures());
@@ -132,10 +136,10 @@ final class CephSystem implements StorageSystem {
   /// Only of pools.
   @Override
   public List<UsageSample> usage() throws StorageFailure {
-    var namespaces = anyLook().listings().stream().map(Listing::namespace).toList();
+    var namespaces = anyLook().pools();
     var poll = poll();
     return namespaces.stream()
-        .flatMap(known -> in(poll.map(), known).stream())
+        .flatMap(known -> known.in(poll.map()).stream())
         .map(it ->
             new UsageSample(
                 it.uuid(), poll.figures().usage(it.pool()), null, poll.figures().health(it.pool())))
@@ -152,35 +156,9 @@ final class CephSystem implements StorageSystem {
     return poll;
   }
 
-  /// A namespace as a newer map has its pool.
-  private static Optional<Namespace> in(OsdMap map, Namespace known) {
-    return map.pools().stream()
-        .map(pool -> new Namespace(map.fsid(), pool, known.name()))
-        .filter(namespace -> namespace.uuid().equals(known.uuid()))
-        .findFirst();
-  }
-
-  /// Lists the namespace that has, or is, what has this uuid. Only for what is not where it was, or
-  /// is new, are others listed.
-  private Listing locate(OsdMap map, String uuid) throws StorageFailure {
-    var known =
-        Optional.ofNullable(lastLook)
-            .flatMap(look -> look.listingOf(uuid))
-            .flatMap(it -> in(map, it.namespace()));
-    if (known.isPresent()) {
-      return reader.list(known.get());
-    }
-    for (var namespace : reader.namespaces(map)) {
-      var listing = reader.list(namespace);
-      if (namespace.uuid().equals(uuid) || listing.find(uuid).isPresent()) {
-        return listing;
-      }
-    }
-    throw Listing.gone(uuid, name);
-  }
-
-  private Listing locate(String uuid) throws StorageFailure {
-    return locate(recentMap(), uuid);
+  /// The volume as it is now.
+  private Item item(String uuid) throws StorageFailure {
+    return directory.read(recentMap(), List.of(uuid)).getFirst().get(uuid);
   }
 
   private OsdMap recentMap() throws StorageFailure {
@@ -211,8 +189,8 @@ final class CephSystem implements StorageSystem {
   @Override
   public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
     var map = recentMap();
-    var listing = locate(map, uuid);
     var fields = new LinkedHashMap<String, @Nullable Object>();
+    var listing = directory.read(map, List.of(uuid)).getFirst();
     var pool = listing.namespace().pool();
     if (listing.namespace().uuid().equals(uuid)) {
       fields.put("replicas", pool.replicas());
@@ -224,8 +202,11 @@ final class CephSystem implements StorageSystem {
       return fields;
     }
     var item = listing.get(uuid);
-    fields.put("rbd", listing.namespace().spec(item.path()));
+    fields.put("rbd", item.namespace().spec(item.path()));
     fields.put("parent", item.image().parent().isEmpty() ? null : item.image().parent());
+    if (item.image().dataPool() != null) {
+      fields.put("dataPool", item.image().dataPool().name());
+    }
     if (!item.image().inCephsTrash() && item.isAddressable()) {
       fields.put("features", reader.info(item).at("features").value());
       if (item.isSnapshot()) {
@@ -240,14 +221,15 @@ final class CephSystem implements StorageSystem {
   /// A client that has not written yet holds no lock, and only watches the image.
   @Override
   public boolean isInUse(String volume) throws StorageFailure {
-    return witness().user(locate(volume).get(volume)).isPresent();
+    return witness().user(item(volume)).isPresent();
   }
 
   // --- space
 
   @Override
   public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
-    return spaces(locate(pool), _ -> true, Progress.none());
+    return spaces(
+        directory.list(recentMap(), List.of(pool)).getFirst(), _ -> true, Progress.none());
   }
 
   /// Of the images that have a wanted snapshot.
@@ -276,14 +258,23 @@ final class CephSystem implements StorageSystem {
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
       throws StorageFailure {
-    var look = look(true);
+    var map = recentMap();
+    if (volumes.stream().anyMatch(uuid -> directory.namespaceOf(map, uuid).isEmpty())) {
+      look(false);
+    }
     var bytes = new HashMap<String, Long>();
-    for (var listing : look.listings()) {
+    for (var namespace :
+        volumes.stream()
+            .flatMap(it -> directory.namespaceOf(map, it).stream())
+            .distinct()
+            .toList()) {
+      var listing = directory.list(map, namespace);
       spaces(listing, it -> volumes.contains(it.uuid()), progress)
           .forEach(it -> bytes.put(it.snapshot(), it.uniqueBytes()));
+      var written = reader.written(namespace);
       listing.volumes().stream()
-          .filter(item -> !item.isSnapshot())
-          .forEach(image -> look.written(image).ifPresent(own -> bytes.put(image.uuid(), own)));
+          .filter(item -> !item.isSnapshot() && written.containsKey(item.key()))
+          .forEach(image -> bytes.put(image.uuid(), written.get(image.key())));
     }
     bytes.keySet().retainAll(volumes);
     return bytes;
@@ -293,10 +284,10 @@ final class CephSystem implements StorageSystem {
 
   @Override
   public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
-    var listing = locate(snapshot);
-    var newer = listing.get(snapshot);
-    var older =
-        base == null ? null : (listing.find(base).isPresent() ? listing : locate(base)).get(base);
+    var listings =
+        directory.read(recentMap(), base == null ? List.of(snapshot) : List.of(snapshot, base));
+    var newer = listings.getFirst().get(snapshot);
+    var older = base == null ? null : listings.getLast().get(base);
     var delta = diffs.delta(newer, older);
     exports.remember(newer, Diffs.range(newer, older), delta);
     return delta;
@@ -305,7 +296,7 @@ final class CephSystem implements StorageSystem {
   @Override
   public VolumeParts open(String volume, List<Extent> parts, boolean writable)
       throws StorageFailure {
-    var item = locate(volume).get(volume);
+    var item = item(volume);
     PoolParts.checkAccess(item.name(), item.tags(), writable);
     return new ImageParts(client, exports, item, parts, writable);
   }
@@ -319,9 +310,9 @@ final class CephSystem implements StorageSystem {
     return new PoolInspections(
         this,
         (inspection, clone, request, progress) ->
-            clones.lookInto(inspection, locate(clone.uuid()).get(clone.uuid()), request, progress),
+            clones.lookInto(inspection, item(clone.uuid()), request, progress),
         clones,
-        locks,
+        locks.local(),
         this::newPlanId);
   }
 
@@ -333,9 +324,22 @@ final class CephSystem implements StorageSystem {
 
   @Override
   public Plan plan(Change change) throws StorageFailure {
-    var subject = Planner.subject(change);
-    var map = mapFor(change);
-    return draft(change, newPlanId(), map, locate(map, subject), witness()).plan();
+    return draftAnew(change, newPlanId(), mapFor(change)).draft().plan();
+  }
+
+  private record Drafted(List<Listing> listings, Draft<Step> draft) {}
+
+  private Drafted draftAnew(Change change, PlanId id, OsdMap map) throws StorageFailure {
+    var subjects = Planner.subjects(change);
+    var listings = directory.read(map, subjects);
+    var witness = witness();
+    try {
+      return new Drafted(listings, draft(change, id, map, listings, witness));
+    } catch (AlreadyExists _) {
+      // Whatever had the name at the last listing may have lost it.
+      listings = directory.list(map, subjects);
+      return new Drafted(listings, draft(change, id, map, listings, witness));
+    }
   }
 
   @Override
@@ -344,19 +348,23 @@ final class CephSystem implements StorageSystem {
     if (look == null) {
       return StorageSystem.super.preview(change);
     }
-    var subject = Planner.subject(change);
-    var listing = look.listingOf(subject).orElseThrow(() -> Listing.gone(subject, name));
-    return draft(change, newPlanId(), look.map(), listing, new Witness(null, look.mappings()))
-        .plan();
+    var listings = new LinkedHashMap<Namespace, Listing>();
+    for (var subject : Planner.subjects(change)) {
+      var listing = look.listingOf(subject).orElseThrow(() -> Listing.gone(subject, name));
+      listings.put(listing.namespace(), listing);
+    }
+    var witness = new Witness(null, look.mappings());
+    return draft(change, newPlanId(), look.map(), List.copyOf(listings.values()), witness).plan();
   }
 
   private Witness witness() throws StorageFailure {
     return new Witness(reader, Mapping.read(client, recentMap().fsid()));
   }
 
-  private Draft<Step> draft(Change change, PlanId id, OsdMap map, Listing listing, Witness witness)
+  private Draft<Step> draft(
+      Change change, PlanId id, OsdMap map, List<Listing> listings, Witness witness)
       throws StorageFailure {
-    var drafting = new Drafting(id, client, listing);
+    var drafting = new Drafting(id, client, listings);
     new Planner(drafting, witness).plan(change);
     return drafting.finish(name, change, map.epoch());
   }
@@ -373,23 +381,30 @@ final class CephSystem implements StorageSystem {
     if (plan.isEmpty()) {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
-    try (var _ = locks.take(plan.pool(), name)) {
-      var map = mapFor(plan.change());
-      var listing = locate(map, plan.pool());
-      var draft = draft(plan.change(), new PlanId(plan.id()), map, listing, witness());
-      if (!draft.doesTheSameAs(plan)
-          || !draft.plan().preconditions().equals(plan.preconditions())) {
-        throw new Moved("the pool has changed, and the plan would be another now; plan again");
-      }
-      if (plan.change() instanceof Change.ExtendPoolData) {
-        lastPoll = null;
-      }
-      var entry =
-          PlanEntry.begin(new Draft<>(plan, draft.volumes(), draft.steps()), clock.instant());
-      return new PlanExecution<>(
-              new CephStepRunner(client, reader, listing, draft, false), journal, progress, entry)
-          .run();
+    var map = mapFor(plan.change());
+    return locks.holding(
+        directory.namespaces(map, Planner.subjects(plan.change())),
+        plan.change(),
+        lease -> run(plan, map, lease, progress));
+  }
+
+  private Outcome run(Plan plan, OsdMap map, @Nullable Lease lease, Progress progress)
+      throws StorageFailure {
+    var again = draftAnew(plan.change(), new PlanId(plan.id()), map);
+    var draft = again.draft();
+    if (!draft.doesTheSameAs(plan) || !draft.plan().preconditions().equals(plan.preconditions())) {
+      throw new Moved("the pool has changed, and the plan would be another now; plan again");
     }
+    if (plan.change() instanceof Change.ExtendPoolData) {
+      lastPoll = null;
+    }
+    var entry = PlanEntry.begin(new Draft<>(plan, draft.volumes(), draft.steps()), clock.instant());
+    var runner =
+        new CephStepRunner(
+            client, reader, it -> directory.list(map, it), again.listings(), draft, lease, false);
+    var outcome = new PlanExecution<>(runner, journal, progress, entry).run();
+    directory.follow(draft.steps());
+    return outcome;
   }
 
   @Override
@@ -402,7 +417,7 @@ final class CephSystem implements StorageSystem {
   public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
     var all = new ArrayList<UnfinishedPlan>();
     for (var entry : journal.unfinished()) {
-      try (var idle = locks.takeIfFree(entry.draft().plan().pool(), name).orElse(null)) {
+      try (var idle = locks.local().takeIfFree(entry.draft().plan().pool(), name).orElse(null)) {
         if (idle != null) {
           journal.unfinished(entry.id()).map(PlanEntry::unfinished).ifPresent(all::add);
         }
@@ -436,15 +451,36 @@ final class CephSystem implements StorageSystem {
   private Outcome resume(UnfinishedPlan half, Progress progress, Ending ending)
       throws StorageFailure {
     var plan = half.plan();
-    try (var _ = locks.take(plan.pool(), name)) {
-      var entry = journal.unfinished(plan.id());
-      if (entry.isEmpty()) {
-        return Outcome.ended(plan.id());
-      }
-      var runner =
-          new CephStepRunner(
-              client, reader, locate(newMap(), plan.pool()), entry.get().draft(), true);
-      return ending.of(new PlanExecution<>(runner, journal, progress, entry.get()));
+    var begun = journal.unfinished(plan.id());
+    if (begun.isEmpty()) {
+      return Outcome.ended(plan.id());
     }
+    var map = newMap();
+    var uuids =
+        Stream.concat(
+                Stream.of(plan.pool()),
+                begun.get().draft().steps().stream()
+                    .flatMap(step -> step.targets().stream())
+                    .map(Step.Target::namespace))
+            .toList();
+    return locks.holding(
+        directory.namespaces(map, uuids),
+        plan.change(),
+        lease -> {
+          var entry = journal.unfinished(plan.id());
+          if (entry.isEmpty()) {
+            return Outcome.ended(plan.id());
+          }
+          var runner =
+              new CephStepRunner(
+                  client,
+                  reader,
+                  it -> directory.list(map, it),
+                  directory.list(map, uuids),
+                  entry.get().draft(),
+                  lease,
+                  true);
+          return ending.of(new PlanExecution<>(runner, journal, progress, entry.get()));
+        });
   }
 }

@@ -30,6 +30,12 @@ record CreationPlans(Drafting draft, Witness witness) {
   }
 
   private void create(String path, String name, long sizeBytes) throws StorageFailure {
+    var pool = draft.listing().namespace().pool();
+    if (!draft.client().settings().looksAfter(pool)) {
+      throw new Refused(
+          "%s is shown only for the data of images; make the volume in the pool that has their names"
+              .formatted(pool.name()));
+    }
     Drafting.checkSize(sizeBytes);
     var size = Words.bytes(sizeBytes);
     draft.make(
@@ -40,7 +46,13 @@ record CreationPlans(Drafting draft, Witness witness) {
   }
 
   /// A snapshot that a plan is to take.
-  private record Wanted(Item image, String path, String name, Label label) {}
+  ///
+  /// @param there the plan from the namespace of the image
+  private record Wanted(Drafting there, Item image, String path, String name, Label label) {
+    Step.Target target() {
+      return there.target(path);
+    }
+  }
 
   void snapshots(List<Change.CreateSnapshot> changes) throws StorageFailure {
     var all = new ArrayList<Wanted>();
@@ -50,18 +62,15 @@ record CreationPlans(Drafting draft, Witness witness) {
             "the snapshots of Ceph are thin and need no store; leave the store's size out");
       }
       OwnTags.checkOfNew(change.tags());
-      if (!all.isEmpty() && draft.listing().find(change.volume()).isEmpty()) {
-        throw new Refused(
-            "the images of snapshots at one instant must all be in %s"
-                .formatted(draft.listing().namespace().spec()));
-      }
-      var image = draft.writable(change.volume());
+      var there = draft.at(change.volume());
+      var image = there.writable(change.volume());
       all.add(
           new Wanted(
+              there,
               image,
               temporarySnapshot(image),
               change.name(),
-              draft.newLabel(change.name(), change.tags(), image.uuid())));
+              there.newLabel(change.name(), change.tags(), image.uuid())));
       draft.expect("a snapshot '%s' of '%s'", change.name(), image.name());
     }
     if (changes.stream().anyMatch(change -> !change.readOnly())) {
@@ -72,7 +81,7 @@ record CreationPlans(Drafting draft, Witness witness) {
     } else {
       takeAtOnce(all);
     }
-    all.forEach(one -> draft.publish(one.path(), one.name(), one.label()));
+    all.forEach(one -> one.there().publish(one.path(), one.name(), one.label()));
   }
 
   private String temporarySnapshot(Item image) throws Refused {
@@ -92,19 +101,19 @@ record CreationPlans(Drafting draft, Witness witness) {
   /// Those that are mounted here are frozen; the others are compared afterwards, and one that is in
   /// use comes last.
   private void takeAtOnce(List<Wanted> all) throws StorageFailure {
-    var frozen = new ArrayList<String>();
-    var others = new ArrayDeque<String>();
+    var frozen = new ArrayList<Step.Target>();
+    var others = new ArrayDeque<Step.Target>();
     var line = new ArrayList<String>();
     for (var one : all) {
       var mountPoint = witness.mountPoint(one.image());
       if (mountPoint.isPresent()) {
-        frozen.add(one.path());
+        frozen.add(one.target());
         line.addAll(Scripts.frozen(mountPoint.get()));
         draft.note("the file system at %s is frozen meanwhile", mountPoint.get());
       } else if (witness.user(one.image()).isPresent()) {
-        others.addLast(one.path());
+        others.addLast(one.target());
       } else {
-        others.addFirst(one.path());
+        others.addFirst(one.target());
       }
     }
     // The host's own limit, so that nothing stays frozen for a Ceph that waits, whatever becomes of
@@ -112,12 +121,12 @@ record CreationPlans(Drafting draft, Witness witness) {
     line.addAll(
         List.of("timeout", "--kill-after=5", "45", "xargs", "--delimiter=\\n", "--max-args=2"));
     line.addAll(draft.client().rbd("snap", "create"));
-    var paths = Stream.concat(frozen.stream(), others.stream()).toList();
+    var targets = Stream.concat(frozen.stream(), others.stream()).toList();
     draft.step(
         "take %d snapshots at one instant".formatted(all.size()),
         new Step(
             Step.Action.SNAPSHOT_AT_ONCE,
-            paths,
+            targets,
             "",
             Integer.toString(frozen.size()),
             line,
@@ -149,7 +158,7 @@ record CreationPlans(Drafting draft, Witness witness) {
           "remove '%s' for good".formatted(bridge),
           new Step(
               Step.Action.REMOVE,
-              List.of(bridge),
+              List.of(draft.target(bridge)),
               "",
               "",
               Drafting.removal(draft.client(), from),
@@ -158,12 +167,15 @@ record CreationPlans(Drafting draft, Witness witness) {
     draft.expect("a writable clone '%s' of '%s'", change.name(), source.name());
   }
 
-  /// Clones of format 2 need no protected parent.
+  /// Clones of format 2 need no protected parent. Ceph does not pass a data pool on by itself.
   private void share(Item source, String from, String path, String name) {
-    draft.make(
-        "clone '%s' as '%s'".formatted(source.name(), name),
-        path,
-        draft.client().rbd("clone", "--rbd-default-clone-format=2", from, draft.spec(path)));
+    var line = new ArrayList<>(draft.client().rbd("clone", "--rbd-default-clone-format=2"));
+    var dataPool = source.image().dataPool();
+    if (dataPool != null) {
+      line.add("--data-pool=" + dataPool.name());
+    }
+    line.addAll(List.of(from, draft.spec(path)));
+    draft.make("clone '%s' as '%s'".formatted(source.name(), name), path, line);
   }
 
   /// The copies of one volume are the snapshots of one hidden image, which receives the next. Only

@@ -57,22 +57,22 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
         .forEach(this::check);
     flags();
     versions(versions.at("overall"));
-    for (var listing : look.listings()) {
-      var pool = advisor.inventory().pool(listing.namespace().uuid()).orElseThrow();
-      if (listing.namespace().name().isEmpty()) {
-        replicas(listing.namespace().pool(), pool);
-      } else {
+    for (var namespace : look.pools()) {
+      var pool = advisor.inventory().pool(namespace.uuid()).orElseThrow();
+      if (!namespace.name().isEmpty()) {
         // It has the figures of its pool, which would alert once for every tenant.
         symptoms.ruleOut(Trouble.POOL_DATA_FULL, pool.uuid());
         symptoms.ruleOut(Trouble.POOL_OUT_OF_SPACE, pool.uuid());
+      } else if (namespace.pool().isReplicated()) {
+        replicas(namespace.pool(), pool);
       }
-      heldSpace(listing, pool);
     }
+    look.listings().forEach(this::heldSpace);
     unused(unused);
     return symptoms.all();
   }
 
-  /// Those say themselves that they are full; a pool that holds only the data of images cannot.
+  /// Those say themselves that they are full.
   private boolean isOfShownPools(Figures.Check check) {
     var shown = advisor.inventory().pools().stream().map(pool -> "'" + pool.name() + "'").toList();
     return check.code().equals("POOL_FULL")
@@ -225,7 +225,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
   }
 
   /// A snapshot holds no more than it had, and than was written after it before the next.
-  private void heldSpace(Listing listing, Pool pool) {
+  private void heldSpace(Listing listing) {
     for (var image : listing.volumes()) {
       if (image.isSnapshot()) {
         continue;
@@ -236,7 +236,8 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
         held += Math.min(Math.min(before, image.sizeBytes()), next);
         before += next;
       }
-      if (held > 0 && held >= HELD_SHARE * pool.data().sizeBytes()) {
+      long poolBytes = look.figures().usage(look.dataPool(image).pool()).sizeBytes();
+      if (held > 0 && held >= HELD_SHARE * poolBytes) {
         var volume = advisor.inventory().volume(image.uuid()).orElseThrow();
         symptoms.add(
             Trouble.SNAPSHOTS_HOLD_SPACE,

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -27,7 +28,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Builds the plan of one change in one namespace. Its texts are [String#formatted] formats.
+/// Builds the plan of one change, as seen from one of its namespaces. Its texts are
+/// [String#formatted] formats.
 @SuppressWarnings("AnnotateFormatMethod")
 final class Drafting {
   private static final Pattern NAME =
@@ -37,19 +39,42 @@ final class Drafting {
   private final PlanId id;
   private final CephClient client;
   private final Listing listing;
-  private final List<String> preconditions = new ArrayList<>();
-  private final List<Plan.Step> shown = new ArrayList<>();
-  private final List<Step> steps = new ArrayList<>();
-  private final List<String> expected = new ArrayList<>();
-  private final List<String> notes = new ArrayList<>();
-  private final SortedSet<String> volumes = new TreeSet<>();
-  private final Set<String> newNames = new HashSet<>();
-  private int temporaryNames;
+  private final Sheet sheet;
 
-  Drafting(PlanId id, CephClient client, Listing listing) {
+  /// What all namespaces of a plan write on.
+  private static final class Sheet {
+    final List<Listing> listings;
+    final List<String> preconditions = new ArrayList<>();
+    final List<Plan.Step> shown = new ArrayList<>();
+    final List<Step> steps = new ArrayList<>();
+    final List<String> expected = new ArrayList<>();
+    final List<String> notes = new ArrayList<>();
+    final SortedSet<String> volumes = new TreeSet<>();
+    final Set<String> newSpecs = new HashSet<>();
+    final List<Item> touched = new ArrayList<>();
+    int temporaryNames;
+
+    Sheet(List<Listing> listings) {
+      this.listings = listings;
+    }
+  }
+
+  /// @param listings that of the plan's own namespace first
+  Drafting(PlanId id, CephClient client, List<Listing> listings) {
+    this(id, client, listings.getFirst(), new Sheet(listings));
+  }
+
+  private Drafting(PlanId id, CephClient client, Listing listing, Sheet sheet) {
     this.id = id;
     this.client = client;
     this.listing = listing;
+    this.sheet = sheet;
+  }
+
+  /// The same plan from the namespace of that volume.
+  Drafting at(String uuid) {
+    var other = sheet.listings.stream().filter(it -> it.has(uuid)).findFirst().orElse(listing);
+    return new Drafting(id, client, other, sheet);
   }
 
   PlanId id() {
@@ -68,17 +93,22 @@ final class Drafting {
     return listing.namespace().spec(path);
   }
 
+  Step.Target target(String path) {
+    return new Step.Target(listing.namespace().uuid(), path);
+  }
+
   // --- guards
 
   /// What the plan changes or reads.
   Item touch(String uuid) throws StorageFailure {
     var item = listing.get(uuid);
-    volumes.add(uuid);
+    sheet.volumes.add(uuid);
+    sheet.touched.add(item);
     return require(item);
   }
 
   private Item require(Item item) {
-    preconditions.add("'%s' is %s".formatted(item.name(), item.uuid()));
+    sheet.preconditions.add("'%s' is %s".formatted(item.name(), item.uuid()));
     return item;
   }
 
@@ -112,15 +142,12 @@ final class Drafting {
           "'%s' is not a volume name; use 1 to 127 letters, digits, '+', '_', '.' and '-', not starting with '-'"
               .formatted(Words.printable(name)));
     }
-    if (!newNames.add(name)
-        || listing.all().stream()
-            .anyMatch(
-                it -> it.name().equals(name) && !it.equals(owner) && !it.image().inCephsTrash())) {
+    if (!sheet.newSpecs.add(spec(name)) || listing.hasName(name, owner)) {
       throw new AlreadyExists(
           "%s has a volume or snapshot '%s' already; choose another name"
               .formatted(listing.namespace().spec(), name));
     }
-    preconditions.add("no volume is called '%s'".formatted(name));
+    sheet.preconditions.add("no volume is called '%s'".formatted(name));
   }
 
   static void checkTags(Collection<String> tags) throws InvalidArgument {
@@ -145,7 +172,7 @@ final class Drafting {
   /// A name that only this plan has. So a plan that was cut knows what it has made, and nothing
   /// appears under its real name before it has its label.
   String temporaryName() {
-    return "lumeo-new-" + id.brief() + "-" + ++temporaryNames;
+    return "lumeo-new-" + id.brief() + "-" + ++sheet.temporaryNames;
   }
 
   /// The label of what is to be called `name`.
@@ -162,8 +189,8 @@ final class Drafting {
     if (origin != null) {
       all.add(OwnTags.origin(origin));
     }
-    var uuid = UUID.nameUUIDFromBytes((id + "/" + name).getBytes(UTF_8)).toString();
-    volumes.add(uuid);
+    var uuid = UUID.nameUUIDFromBytes((id + "/" + spec(name)).getBytes(UTF_8)).toString();
+    sheet.volumes.add(uuid);
     return new Label(all, uuid, null, id.moment(), false);
   }
 
@@ -173,7 +200,13 @@ final class Drafting {
   void make(String title, String path, List<String> arguments) {
     step(
         title,
-        new Step(Step.Action.MAKE, List.of(path), "", "", arguments, removal(client, spec(path))));
+        new Step(
+            Step.Action.MAKE,
+            List.of(target(path)),
+            "",
+            "",
+            arguments,
+            removal(client, spec(path))));
   }
 
   /// Labels what [#make] has made.
@@ -183,7 +216,7 @@ final class Drafting {
         "change the tags of '%s'".formatted(name),
         new Step(
             Step.Action.LABEL,
-            List.of(path),
+            List.of(target(path)),
             "",
             text,
             labels("setomapval", Step.NEW_KEY, text),
@@ -203,7 +236,7 @@ final class Drafting {
         "change the tags of '%s'".formatted(item.name()),
         new Step(
             Step.Action.LABEL,
-            List.of(item.path()),
+            List.of(target(item.path())),
             item.key(),
             text,
             labels("setomapval", item.key(), text),
@@ -211,10 +244,8 @@ final class Drafting {
   }
 
   private List<String> labels(String verb, String... arguments) {
-    var namespace = listing.namespace();
     return client.rados(
-        namespace.pool().name(),
-        namespace.name(),
+        listing.namespace(),
         Stream.concat(Stream.of(verb, Label.OBJECT), Stream.of(arguments)).toArray(String[]::new));
   }
 
@@ -242,7 +273,7 @@ final class Drafting {
         title,
         new Step(
             Step.Action.RENAME,
-            List.of(path),
+            List.of(target(path)),
             key,
             to,
             renaming(path, to),
@@ -266,34 +297,35 @@ final class Drafting {
   void step(String title, Step.Action action, Item item, Object value, List<String> arguments) {
     step(
         title,
-        new Step(action, List.of(item.path()), item.key(), value.toString(), arguments, List.of()));
+        new Step(
+            action,
+            List.of(target(item.path())),
+            item.key(),
+            value.toString(),
+            arguments,
+            List.of()));
   }
 
   void step(String title, Step step) {
-    steps.add(step);
-    shown.add(new Plan.Step(title, step.arguments(), step.undo()));
+    sheet.steps.add(step);
+    sheet.shown.add(new Plan.Step(title, step.arguments(), step.undo()));
   }
 
   // --- words
 
   void expect(String words, Object... values) {
-    expected.add(words.formatted(values));
+    sheet.expected.add(words.formatted(values));
   }
 
   void note(String words, Object... values) {
-    notes.add(words.formatted(values));
+    sheet.notes.add(words.formatted(values));
   }
 
   /// @throws OutOfSpace if the pool is full and a step would wait for room
   Draft<Step> finish(String system, Change change, long sequence) throws OutOfSpace {
     var namespace = listing.namespace();
-    if (namespace.pool().isFull()
-        && !(change instanceof Change.ExtendPoolData)
-        && steps.stream().anyMatch(step -> step.action() != Step.Action.REMOVE)) {
-      throw new OutOfSpace(
-          "the pool %s is full, and Ceph only removes there; raise its quota, add an OSD, or delete a snapshot with --now"
-              .formatted(namespace.pool().name()),
-          0);
+    if (!(change instanceof Change.ExtendPoolData)) {
+      checkRoom();
     }
     var plan =
         new Plan(
@@ -302,10 +334,35 @@ final class Drafting {
             change,
             namespace.uuid(),
             sequence,
-            List.copyOf(preconditions),
-            List.copyOf(shown),
-            List.copyOf(expected),
-            List.copyOf(notes));
-    return new Draft<>(plan, volumes, steps);
+            List.copyOf(sheet.preconditions),
+            List.copyOf(sheet.shown),
+            List.copyOf(sheet.expected),
+            List.copyOf(sheet.notes));
+    return new Draft<>(plan, sheet.volumes, sheet.steps);
+  }
+
+  /// Labels and names are in an image's own pool, and only what it holds is in its data pool.
+  private void checkRoom() throws OutOfSpace {
+    var actions =
+        sheet.steps.stream().map(Step::action).filter(it -> it != Step.Action.REMOVE).toList();
+    var written = new ArrayList<OsdMap.RadosPool>();
+    if (!actions.isEmpty()) {
+      sheet.listings.forEach(it -> written.add(it.namespace().pool()));
+    }
+    if (!Set.of(Step.Action.LABEL, Step.Action.RENAME, Step.Action.PROTECT, Step.Action.RESTORE)
+        .containsAll(actions)) {
+      sheet.touched.stream()
+          .map(item -> item.image().dataPool())
+          .filter(Objects::nonNull)
+          .forEach(written::add);
+    }
+    for (var pool : written) {
+      if (pool.isFull()) {
+        throw new OutOfSpace(
+            "the pool %s is full, and Ceph only removes there; raise its quota, add an OSD, or delete a snapshot with --now"
+                .formatted(pool.name()),
+            0);
+      }
+    }
   }
 }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// An RBD image with its snapshots, oldest first.
 ///
@@ -12,6 +13,7 @@ import java.util.List;
 /// @param parent the spec of the snapshot that it is a clone of; empty if it is none
 /// @param locked whether a client holds a lock of it, as one that writes does
 /// @param inCephsTrash whether somebody has run `rbd trash mv`
+/// @param dataPool null if its data are in its own pool, or that is not known
 record Image(
     String id,
     String name,
@@ -19,7 +21,8 @@ record Image(
     String parent,
     boolean locked,
     boolean inCephsTrash,
-    List<Snapshot> snapshots) {
+    List<Snapshot> snapshots,
+    OsdMap.@Nullable RadosPool dataPool) {
   /// @param id grows with time
   record Snapshot(long id, String name, long sizeBytes, boolean isProtected) {}
 
@@ -57,9 +60,37 @@ record Image(
               parent(row.at("parent")),
               row.at("lock_type").isThere(),
               false,
-              own));
+              own,
+              null));
     }
     return images;
+  }
+
+  /// The image of `rbd info` and `rbd snap ls`, which do not say whether it is locked.
+  static Image of(String name, Answer info, List<Answer> rows, OsdMap map) throws StorageFailure {
+    var snapshots = new ArrayList<Snapshot>();
+    for (var row : rows) {
+      snapshots.add(
+          new Snapshot(
+              row.at("id").whole(),
+              row.at("name").text(),
+              row.at("size").whole(),
+              row.at("protected").isTrue()));
+    }
+    snapshots.sort(Comparator.comparingLong(Snapshot::id));
+    return new Image(
+        info.at("id").text(),
+        name,
+        info.at("size").whole(),
+        parent(info.at("parent")),
+        false,
+        false,
+        snapshots,
+        map.pool(info.at("data_pool").textOr("")).orElse(null));
+  }
+
+  Image withDataPool(OsdMap.@Nullable RadosPool pool) {
+    return new Image(id, name, sizeBytes, parent, locked, inCephsTrash, snapshots, pool);
   }
 
   private static String parent(Answer parent) throws StorageFailure {

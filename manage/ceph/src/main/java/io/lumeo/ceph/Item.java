@@ -39,6 +39,11 @@ record Item(Namespace namespace, Image image, Image.@Nullable Snapshot snapshot,
     return snapshot == null ? image.name() : image.name() + "@" + snapshot.name();
   }
 
+  /// The name of the image in such a path.
+  static String imageIn(String path) {
+    return path.split("@", 2)[0];
+  }
+
   /// Its whole name, for Ceph's programs.
   ///
   /// @throws Refused if they would take it for another image

@@ -1,5 +1,7 @@
 package io.lumeo.ceph;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.OwnTags;
@@ -10,6 +12,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -62,23 +65,38 @@ record Label(
     for (var entry : dump.split("\n\n", -1)) {
       var lines = entry.strip().lines().toList();
       if (!lines.isEmpty()) {
-        try {
-          labels.put(
-              lines.getFirst(),
-              Records.fromStoredTree(Json.read("a label", bytes(lines)), Label.class));
-        } catch (InvalidJson | IndexOutOfBoundsException _) {
-          damaged.accept(lines.getFirst());
-        }
+        var key = lines.getFirst();
+        inDump(lines.subList(1, lines.size()))
+            .ifPresentOrElse(label -> labels.put(key, label), () -> damaged.accept(key));
       }
     }
     return labels;
   }
 
+  /// The same of one value, as `rados getomapval` prints it; empty if it cannot be read.
+  static Optional<Label> inDump(List<String> lines) {
+    try {
+      return of(new String(bytes(lines), UTF_8));
+    } catch (IndexOutOfBoundsException _) {
+      return Optional.empty();
+    }
+  }
+
+  /// Empty if that is none.
+  static Optional<Label> of(String json) {
+    try {
+      return Optional.of(
+          Records.fromStoredTree(Json.read("a label", json.getBytes(UTF_8)), Label.class));
+    } catch (InvalidJson _) {
+      return Optional.empty();
+    }
+  }
+
   private static byte[] bytes(List<String> lines) {
-    var length = LENGTH.matcher(lines.get(1));
+    var length = LENGTH.matcher(lines.get(0));
     var bytes = new byte[length.matches() ? Integer.parseInt(length.group(1)) : 0];
     int filled = 0;
-    for (var line : lines.subList(2, lines.size())) {
+    for (var line : lines.subList(1, lines.size())) {
       var row = ROW.matcher(line);
       if (row.matches()) {
         for (int offset = HexFormat.fromHexDigits(row.group(1)); filled < offset; filled++) {

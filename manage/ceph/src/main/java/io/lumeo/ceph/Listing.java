@@ -8,13 +8,22 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
-/// The images, snapshots and labels of one namespace.
+/// The images, snapshots and labels of one namespace: all, or those that a change is about.
 ///
 /// @param all every image, each before its snapshots
 /// @param warnings one line each
 /// @param unreadable the names of the images that `rbd` could not open
-record Listing(Namespace namespace, List<Item> all, List<String> warnings, Set<String> unreadable) {
+/// @param isNameBeside whether an image that was not read, or its snapshot, was last seen with a
+///   name
+record Listing(
+    Namespace namespace,
+    List<Item> all,
+    List<String> warnings,
+    Set<String> unreadable,
+    Predicate<String> isNameBeside) {
   static Listing of(
       Namespace namespace,
       List<Image> images,
@@ -37,12 +46,33 @@ record Listing(Namespace namespace, List<Item> all, List<String> warnings, Set<S
       all.add(new Item(namespace, image, null, isHandedOver ? Label.hiding(null) : own));
       all.addAll(snapshots);
     }
-    return new Listing(namespace, all, warnings, unreadable);
+    return new Listing(namespace, all, warnings, unreadable, _ -> false);
+  }
+
+  static Listing empty(Namespace namespace) {
+    return of(namespace, List.of(), Map.of(), List.of(), Set.of());
+  }
+
+  Listing beside(Predicate<String> isName) {
+    return new Listing(namespace, all, warnings, unreadable, isName);
+  }
+
+  /// Whether it has, or is, what has this uuid.
+  boolean has(String uuid) {
+    return namespace.uuid().equals(uuid) || find(uuid).isPresent();
+  }
+
+  /// Whether anything but `owner` is called so.
+  boolean hasName(String name, @Nullable Item owner) {
+    return isNameBeside.test(name)
+        || all.stream()
+            .anyMatch(
+                it -> it.name().equals(name) && !it.equals(owner) && !it.image().inCephsTrash());
   }
 
   /// Whether that image or snapshot may be there although it is not listed.
   boolean mayLack(String path) {
-    return unreadable.contains(path.split("@", 2)[0]);
+    return unreadable.contains(Item.imageIn(path));
   }
 
   /// Those that the model shows.

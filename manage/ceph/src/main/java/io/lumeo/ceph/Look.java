@@ -21,13 +21,17 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// All that one look at a cluster has found, and the same in the storage model.
 ///
+/// @param defaultDataPools by the ids of the pools that have one
+/// @param warnings those of no single namespace
 /// @param mappings by specs
 /// @param written by the uuids of the namespaces, what [CephReader#written] says; empty in an
 ///   outline
@@ -37,14 +41,17 @@ record Look(
     OsdMap map,
     Figures figures,
     List<Listing> listings,
+    Map<Long, OsdMap.RadosPool> defaultDataPools,
+    List<String> warnings,
     Map<String, Mapping> mappings,
     Map<String, Map<String, Long>> written,
-    Map<String, Map<String, Optional<Instant>>> times) {
+    Map<String, Map<String, Instant>> times) {
   /// Space is given out in units of BlueStore's, not in whole objects.
   private static final long UNIT_BYTES = 4096;
 
   /// @param withSizes whether to ask what each image holds
-  static Look take(CephClient client, CephReader reader, Instant now, boolean withSizes)
+  static Look take(
+      CephClient client, CephReader reader, Directory directory, Instant now, boolean withSizes)
       throws StorageFailure {
     var map = reader.osdMap();
     var look =
@@ -53,11 +60,18 @@ record Look(
             map,
             reader.figures(),
             new ArrayList<>(),
+            new HashMap<>(),
+            new ArrayList<>(),
             Mapping.read(client, map.fsid()),
             new HashMap<>(),
             new HashMap<>());
-    for (var namespace : reader.namespaces(map)) {
-      var listing = reader.list(namespace);
+    for (var namespace : reader.namespaces(map, look.warnings::add)) {
+      if (namespace.name().isEmpty()) {
+        reader
+            .defaultDataPool(map, namespace.pool())
+            .ifPresent(pool -> look.defaultDataPools.put(namespace.pool().id(), pool));
+      }
+      var listing = directory.list(map, namespace);
       look.listings.add(listing);
       look.times.put(namespace.uuid(), reader.snapshotTimes(listing));
       if (withSizes && !listing.all().isEmpty()) {
@@ -78,8 +92,37 @@ record Look(
   /// The listing of the namespace that has, or is, what has this uuid.
   Optional<Listing> listingOf(String uuid) {
     return listings.stream()
-        .filter(it -> it.namespace().uuid().equals(uuid) || it.find(uuid).isPresent())
-        .findFirst();
+        .filter(it -> it.has(uuid))
+        .findFirst()
+        .or(() -> pool(uuid).map(Listing::empty));
+  }
+
+  /// The pools of the model: the namespaces, then the other pools that hold data of their images.
+  List<Namespace> pools() {
+    var ofImages =
+        listings.stream()
+            .flatMap(listing -> listing.all().stream())
+            .map(item -> item.image().dataPool())
+            .filter(Objects::nonNull);
+    return Stream.concat(
+            listings.stream().map(Listing::namespace),
+            Stream.concat(defaultDataPools.values().stream(), ofImages).distinct().map(map::whole))
+        .distinct()
+        .toList();
+  }
+
+  Optional<Namespace> pool(String uuid) {
+    return pools().stream().filter(it -> it.uuid().equals(uuid)).findFirst();
+  }
+
+  /// The pool of the model whose space it takes. A namespace has none of its own.
+  Namespace dataPool(Item item) {
+    return map.whole(Objects.requireNonNullElse(item.image().dataPool(), item.namespace().pool()));
+  }
+
+  /// The uuid of `dataPool`, unless that is the namespace itself.
+  private static @Nullable String unlessOwn(Namespace dataPool, Namespace own) {
+    return dataPool.equals(own) ? null : dataPool.uuid();
   }
 
   Inventory inventory(String system, CephClient client) {
@@ -91,13 +134,14 @@ record Look(
     return new Inventory(
         system,
         takenAt,
-        listings.stream().map(listing -> pool(listing.namespace(), client)).toList(),
+        pools().stream().map(pool -> pool(pool, client)).toList(),
         listings.stream()
             .flatMap(listing -> listing.volumes().stream())
             .map(item -> volume(item, uuids))
             .toList(),
         List.of(),
-        listings.stream().flatMap(listing -> listing.warnings().stream()).toList());
+        Stream.concat(warnings.stream(), listings.stream().flatMap(it -> it.warnings().stream()))
+            .toList());
   }
 
   private Pool pool(Namespace namespace, CephClient client) {
@@ -121,14 +165,18 @@ record Look(
         namespace.uuid(),
         namespace.spec(),
         new PoolTraits(
-            namespace.name().isEmpty() ? "RBD pool" : "RBD namespace",
+            !namespace.name().isEmpty()
+                ? "RBD namespace"
+                : client.settings().looksAfter(pool) ? "RBD pool" : "RBD data pool",
             true,
             true,
             null,
             false,
             null,
             SnapshotNames.PLAIN,
-            remedies),
+            remedies,
+            List.of(),
+            unlessOwn(map.whole(defaultDataPools.getOrDefault(pool.id(), pool)), namespace)),
         null,
         figures.usage(pool),
         null,
@@ -151,9 +199,8 @@ record Look(
         OwnTags.createdIn(tags)
             .or(() -> Optional.ofNullable(item.label().createdAt()))
             .or(() ->
-                times
-                    .getOrDefault(namespace.uuid(), Map.of())
-                    .getOrDefault(item.key(), Optional.empty()));
+                Optional.ofNullable(
+                    times.getOrDefault(namespace.uuid(), Map.of()).get(item.key())));
     return new Volume(
         item.uuid(),
         item.name(),
@@ -176,7 +223,8 @@ record Look(
             OwnTags.isInTrash(tags) ? null : "rbd:" + spec,
             null,
             null,
-            item.isSnapshot() ? null : written(item).orElse(null)));
+            item.isSnapshot() ? null : written(item).orElse(null),
+            unlessOwn(dataPool(item), namespace)));
   }
 
   /// What was written since the snapshot before it.

@@ -2,6 +2,7 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.Optional;
 import java.util.UUID;
 
 /// Where images have their names: a pool's default namespace, or a named one. Each is a pool of the
@@ -9,6 +10,11 @@ import java.util.UUID;
 ///
 /// @param name empty for the default one
 record Namespace(String fsid, OsdMap.RadosPool pool, String name) {
+  /// `rbd` would take any other name of a pool or namespace for an option, or for another spec.
+  static boolean isAddressable(String name) {
+    return name.matches("[^-/@][^/@]*");
+  }
+
   String uuid() {
     return uuidOf("");
   }
@@ -18,6 +24,13 @@ record Namespace(String fsid, OsdMap.RadosPool pool, String name) {
     return UUID.nameUUIDFromBytes(
             String.join("/", fsid, Long.toString(pool.id()), name, key).getBytes(UTF_8))
         .toString();
+  }
+
+  /// The same as another map has its pool.
+  Optional<Namespace> in(OsdMap map) {
+    return map.pool(pool.id())
+        .filter(_ -> map.fsid().equals(fsid))
+        .map(now -> new Namespace(fsid, now, name));
   }
 
   /// As `rbd` writes it: `rbd` or `rbd/tenant`.

@@ -3,6 +3,7 @@ package io.lumeo.ceph;
 import io.lumeo.storage.StorageFailure;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -23,14 +24,15 @@ record OsdMap(
 
   /// One of Ceph's pools.
   ///
-  /// @param holdsImages whether it is marked for RBD and can hold more than their data
+  /// @param isForRbd whether it is marked so
   /// @param replicas of an erasure-coded pool, its fragments
   /// @param fewestReplicas with fewer it serves nothing
   /// @param quotaBytes 0 for none
   record RadosPool(
       long id,
       String name,
-      boolean holdsImages,
+      boolean isForRbd,
+      boolean isReplicated,
       int replicas,
       int fewestReplicas,
       long quotaBytes,
@@ -49,8 +51,8 @@ record OsdMap(
           new RadosPool(
               pool.at("pool").whole(),
               pool.at("pool_name").text(),
-              pool.at("application_metadata").names().contains("rbd")
-                  && pool.at("type").whole() == REPLICATED,
+              pool.at("application_metadata").names().contains("rbd"),
+              pool.at("type").whole() == REPLICATED,
               (int) pool.at("size").whole(),
               (int) pool.at("min_size").whole(),
               pool.at("quota_max_bytes").whole(),
@@ -64,6 +66,24 @@ record OsdMap(
         dump.at("nearfull_ratio").fraction(),
         dump.at("full_ratio").fraction(),
         pools);
+  }
+
+  Optional<RadosPool> pool(long id) {
+    return pools.stream().filter(pool -> pool.id() == id).findFirst();
+  }
+
+  Optional<RadosPool> pool(String name) {
+    return pools.stream().filter(pool -> pool.name().equals(name)).findFirst();
+  }
+
+  /// A pool's default namespace, which stands for all of it.
+  Namespace whole(RadosPool pool) {
+    return new Namespace(fsid, pool, "");
+  }
+
+  /// Whether another pool may hold the data of that one's images.
+  boolean mayHaveDataPool(RadosPool own) {
+    return pools.stream().anyMatch(pool -> pool.isForRbd() && pool.id() != own.id());
   }
 
   private static Set<String> words(Answer list) throws StorageFailure {

@@ -9,26 +9,35 @@ import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.Words;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// Plans one change. The same listing, change and plan id give the same steps, so a plan is checked
 /// before it is applied by making it again.
 record Planner(Drafting draft, Witness witness) {
-  /// The uuid of the pool or volume that says in which namespace a change is made.
+  /// The uuids of all that a change is about. The first says in which namespace it is made.
   ///
   /// @throws Unsupported if Ceph has no such change
-  static String subject(Change change) throws Unsupported {
+  static List<String> subjects(Change change) throws Unsupported {
+    return switch (change) {
+      case Change.CreateSnapshots c ->
+          c.snapshots().stream().map(Change.CreateSnapshot::volume).toList();
+      case Change.BeginCopy c ->
+          Stream.concat(Stream.of(c.pool()), Stream.ofNullable(c.base())).toList();
+      case Change.RollBack c -> List.of(c.volume(), c.snapshot());
+      default -> List.of(subject(change));
+    };
+  }
+
+  private static String subject(Change change) throws Unsupported {
     return switch (change) {
       case Change.CreateVolume c -> c.pool();
       case Change.CreateSnapshot c -> c.volume();
-      case Change.CreateSnapshots c -> c.snapshots().getFirst().volume();
       case Change.CreateClone c -> c.source();
-      case Change.BeginCopy c -> c.pool();
       case Change.CompleteCopy c -> c.volume();
       case Change.ExtendVolume c -> c.volume();
       case Change.GrowFileSystem c -> c.volume();
       case Change.ShrinkVolume c -> c.volume();
       case Change.ExtendPoolData c -> c.pool();
-      case Change.RollBack c -> c.volume();
       case Change.Trim c -> c.volume();
       case Change.Rename c -> c.volume();
       case Change.SetTags c -> c.volume();

@@ -135,7 +135,7 @@ record SizePlans(Drafting draft, Witness witness) {
             .formatted(pool.name(), Words.bytes(pool.quotaBytes()), to),
         new Step(
             Step.Action.REPEATABLE,
-            List.of(""),
+            List.of(draft.target("")),
             "",
             "",
             draft

@@ -4,13 +4,13 @@ import java.util.List;
 
 /// One step of a plan, as the journal keeps it.
 ///
-/// @param paths what it makes or changes, as [Item#path]; several only of [Action#SNAPSHOT_AT_ONCE]
+/// @param targets what it makes or changes; several only of [Action#SNAPSHOT_AT_ONCE]
 /// @param key the ids of what it changes; empty for what this plan makes, which goes by its path
 /// @param value what is to be afterwards, as its action says
 /// @param undo empty if nothing takes it back
 record Step(
     Action action,
-    List<String> paths,
+    List<Target> targets,
     String key,
     String value,
     List<String> arguments,
@@ -18,10 +18,14 @@ record Step(
   /// In arguments, the key of what has no ids before an earlier step has made it.
   static final String NEW_KEY = "{id}";
 
+  /// @param namespace its uuid
+  /// @param path as [Item#path]
+  record Target(String namespace, String path) {}
+
   enum Action {
     /// Of an image, a clone or a snapshot, under a name that only this plan has.
     MAKE,
-    /// The value is how many of the paths, from the first, are frozen meanwhile.
+    /// The value is how many of the targets, from the first, are frozen meanwhile.
     SNAPSHOT_AT_ONCE,
     /// The value is the label as JSON.
     LABEL,
@@ -45,6 +49,10 @@ record Step(
   }
 
   String path() {
-    return paths.getFirst();
+    return targets.getFirst().path();
+  }
+
+  String namespace() {
+    return targets.getFirst().namespace();
   }
 }

@@ -182,13 +182,13 @@ class CephPlansTest {
     ceph.apply(new Change.Purge(monday));
 
     assertThat(ceph.paths("rbd")).containsExactly("db");
-    assertThat(host.omaps.get("")).hasSize(1);
+    assertThat(host.omaps.get("rbd")).hasSize(1);
   }
 
   @Test
   void aFullPoolOnlyRemovesAndRaisesItsQuota() throws StorageFailure {
-    host.quotaBytes = MIB;
-    host.poolFlags.add("full_quota");
+    host.rbd.quotaBytes = MIB;
+    host.rbd.flags.add("full_quota");
     now = now.plus(DAY);
     assertThat(ceph.system().usage())
         .extracting(it -> it.health().state())
@@ -419,7 +419,7 @@ class CephPlansTest {
     assertThatThrownBy(() -> ceph.create(pool, "raced")).isInstanceOf(AlreadyExists.class);
 
     assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday");
-    assertThat(host.omaps.get("")).hasSize(2);
+    assertThat(host.omaps.get("rbd")).hasSize(2);
   }
 
   // --- content

@@ -19,6 +19,8 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
 import io.lumeo.storage.Volume;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -140,16 +142,40 @@ abstract class ChangesSuite {
   }
 
   @Test
-  void severalImagesAreSnapshottedByOnePlan() throws StorageFailure {
+  void imagesOfSeveralNamespacesAreSnapshottedByOnePlan() throws StorageFailure {
+    var log = ceph.create(tenant, "log");
     var change =
         new Change.CreateSnapshots(
             List.of(
-                snapshotOf(ceph.create(pool, "data"), "data-1"),
-                snapshotOf(ceph.create(pool, "log"), "log-1")));
+                snapshotOf(ceph.create(pool, "data"), "noon"),
+                snapshotOf(log, "noon"),
+                snapshotOf(ceph.create(pool, "index"), "index-noon")));
 
     ceph.apply(change);
 
-    assertThat(ceph.paths("rbd")).contains("data@data-1", "log@log-1");
+    assertThat(ceph.paths("rbd")).contains("data@noon", "index@index-noon");
+    assertThat(ceph.paths(TENANT)).contains("log@noon");
+    assertThat(ceph.system().outline().snapshotsOf(log))
+        .singleElement()
+        .satisfies(it -> assertThat(it.tags()).contains(OwnTags.MANAGED));
+  }
+
+  @Test
+  void aLeaseKeepsOthersOutButNotItsOwnHost() throws StorageFailure {
+    var map = OsdMap.of(ceph.other().ask(ceph.other().ceph("osd", "dump")));
+    var namespace = map.whole(map.pool("rbd").orElseThrow());
+    var here = new Lease.Holder("here", Duration.ZERO);
+    var there = new Lease.Holder("there", Duration.ZERO);
+    var clock = InstantSource.system();
+    var _ = Lease.take(ceph.other(), namespace, here, clock); // of a process that is then killed
+
+    try (var _ = Lease.take(ceph.other(), namespace, here, clock)) {
+      assertThatThrownBy(() -> Lease.take(ceph.other(), namespace, there, clock))
+          .isInstanceOf(StorageFailure.Busy.class)
+          .hasMessageContaining("another host");
+    }
+
+    Lease.take(ceph.other(), namespace, there, clock).close();
   }
 
   @Test

@@ -106,8 +106,8 @@ class LookingTest {
   void whatCephDoesNotMindIsFoundToo() throws StorageFailure {
     host.flags.addAll(List.of("noout", "sortbitwise", "pauserd", "pausewr"));
     host.versions.put("ceph version 18.2.7 (6b0e988052ec) reef (stable)", 1);
-    host.replicas = 2;
-    host.quotaBytes = 32 * MIB;
+    host.rbd.replicas = 2;
+    host.rbd.quotaBytes = 32 * MIB;
     ceph.rbd("create", "--size", 8 * MIB + "B", "rbd/forgotten");
     ceph.rbd("create", "--size", 8 * MIB + "B", "rbd/busy");
     host.image("rbd/busy").watched = true;
@@ -139,7 +139,7 @@ class LookingTest {
     var pool = ceph.pool("rbd");
     ceph.create(pool, "hit");
     var spared = ceph.create(pool, "spared");
-    var omap = Objects.requireNonNull(host.omaps.get(""));
+    var omap = Objects.requireNonNull(host.omaps.get("rbd"));
     omap.put(omap.firstKey(), "{\"tags\":");
 
     assertThat(ceph.system().inventory().warnings())

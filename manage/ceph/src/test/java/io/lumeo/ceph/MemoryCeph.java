@@ -18,18 +18,22 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/// A host with Ceph's programs and a cluster of one pool, `rbd`, all in memory. [ChangesSuite]
-/// holds it to what the real one does.
+/// A host with Ceph's programs and a cluster, at first of the one pool `rbd`, all in memory.
+/// [ChangesSuite] holds it to what the real one does.
 final class MemoryCeph implements Commands {
   static final int BLOCK = 4096;
   static final long OBJECT = 4 << 20;
@@ -47,6 +51,8 @@ final class MemoryCeph implements Commands {
           "--size",
           "--image",
           "--sparse-size",
+          "--lock-cookie",
+          "--lock-duration",
           "--device-type");
 
   /// An image or a snapshot. Blocks are never changed, so equal references mean "not written
@@ -58,6 +64,7 @@ final class MemoryCeph implements Commands {
     TreeMap<Long, byte[]> blocks = new TreeMap<>();
     final List<Content> snapshots = new ArrayList<>();
     String namespace = "";
+    String dataPool = "";
     String parent = "";
     boolean isProtected;
     boolean inTrash;
@@ -70,8 +77,26 @@ final class MemoryCeph implements Commands {
     }
   }
 
+  /// One that is marked for RBD.
+  static final class Pool {
+    final Set<String> flags = new TreeSet<>();
+    boolean isErasureCoded;
+    int replicas = 3;
+    long quotaBytes;
+    long storedBytes = 1 << 20;
+    String defaultDataPool = "";
+  }
+
+  /// In the order of their ids.
+  private final Map<String, Pool> pools = new LinkedHashMap<>();
+
+  /// The cookies of the locks, by the specs of the namespaces.
+  final Map<String, String> locks = new ConcurrentHashMap<>();
+
+  /// All that the programs have printed.
+  final AtomicLong printedBytes = new AtomicLong();
+
   final List<Command> ran = new CopyOnWriteArrayList<>();
-  final Set<String> poolFlags = new TreeSet<>();
   final Set<String> flags = new TreeSet<>();
   final Map<String, Object> checks = new TreeMap<>();
   final Map<String, Object> versions =
@@ -81,13 +106,15 @@ final class MemoryCeph implements Commands {
   /// `/mnt/NAME`.
   final Map<String, String> mounted = new TreeMap<>();
 
-  final Map<String, TreeMap<String, String>> omaps = new TreeMap<>(Map.of("", new TreeMap<>()));
+  /// What the kernel says of the images that its RBD client has mapped: the ids of the cluster and
+  /// of the image, by their names. Each is `/dev/rbd0`.
+  final Map<String, List<String>> mapped = new TreeMap<>();
 
-  /// The name of an image that a long listing complains of and leaves out.
+  /// By the specs of the namespaces.
+  final Map<String, TreeMap<String, String>> omaps = new TreeMap<>();
+
+  /// The name of an image that cannot be opened.
   String unreadable = "";
-
-  long quotaBytes;
-  int replicas = 3;
 
   /// Sees each program before it runs.
   volatile Consumer<List<String>> before = _ -> {};
@@ -105,6 +132,24 @@ final class MemoryCeph implements Commands {
     }
   }
 
+  final Pool rbd = addPool("rbd");
+
+  Pool addPool(String name) {
+    pools.put(name, new Pool());
+    omaps.put(name, new TreeMap<>());
+    return pools.get(name);
+  }
+
+  /// Makes `vm0`, `vm1` and so on, each with a snapshot `vm0-daily`.
+  void populate(String namespace, int count) {
+    for (int i = 0; i < count; i++) {
+      var image = new Content(++ids, "vm" + i, OBJECT);
+      image.namespace = namespace;
+      image.snapshots.add(new Content(++ids, image.name + "-daily", OBJECT));
+      images.add(image);
+    }
+  }
+
   @Override
   public String host() {
     return "memory";
@@ -113,9 +158,18 @@ final class MemoryCeph implements Commands {
   @Override
   public CommandResult run(Command command) {
     ran.add(command);
+    var result = result(command);
+    printedBytes.addAndGet(result.stdout().length());
+    return result;
+  }
+
+  private CommandResult result(Command command) {
     try {
       var input = command.input() == null ? ByteBuffer.allocate(0) : command.input().duplicate();
       var answer = answer(command.arguments(), input);
+      if (answer instanceof CommandResult result) {
+        return result;
+      }
       if (!unreadable.isEmpty()
           && command.arguments().contains("--long")
           && Json.text(answer(List.of("rbd", "ls", "rbd"), input))
@@ -163,8 +217,7 @@ final class MemoryCeph implements Commands {
     }
     return switch (words.removeFirst()) {
       case "rbd" -> rbd(words, options, input);
-      case "rados" ->
-          rados(words, Objects.requireNonNull(omaps.get(options.getOrDefault("--namespace", ""))));
+      case "rados" -> rados(words, options);
       case "ceph" -> ceph(words);
       case "sh" -> script(line, input);
       case "timeout" -> {
@@ -177,6 +230,7 @@ final class MemoryCeph implements Commands {
         }
         yield "";
       }
+      case "cat" -> String.join("\n", mapped.values().iterator().next());
       case "findmnt" ->
           Map.of(
               "filesystems",
@@ -232,74 +286,132 @@ final class MemoryCeph implements Commands {
               "full_ratio",
               0.95,
               "pools",
-              List.of(
+              eachPool((name, pool) ->
                   Map.of(
                       "pool",
-                      1,
+                      poolId(name),
                       "pool_name",
-                      "rbd",
+                      name,
                       "type",
-                      1,
+                      pool.isErasureCoded ? 3 : 1,
                       "size",
-                      replicas,
+                      pool.replicas,
                       "min_size",
-                      replicas - 1,
+                      pool.replicas - 1,
                       "quota_max_bytes",
-                      quotaBytes,
+                      pool.quotaBytes,
                       "quota_max_objects",
                       0,
                       "flags_names",
-                      String.join(",", poolFlags),
+                      String.join(",", pool.flags),
                       "application_metadata",
                       Map.of("rbd", Map.of()))));
       case "df" ->
           Map.of(
               "pools",
-              List.of(Map.of("id", 1, "stats", Map.of("stored", 1 << 20, "max_avail", 1L << 32))));
+              eachPool((name, pool) ->
+                  Map.of(
+                      "id",
+                      poolId(name),
+                      "stats",
+                      Map.of("stored", pool.storedBytes, "max_avail", 1L << 32))));
       case "health detail" -> Map.of("checks", checks);
       case "versions" -> Map.of("overall", versions);
       case "osd pool" -> {
-        quotaBytes = Long.parseLong(words.getLast());
+        pool(words.get(3)).quotaBytes = Long.parseLong(words.getLast());
         yield "";
       }
       default -> throw new AssertionError(words);
     };
   }
 
-  private static Object rados(List<String> words, TreeMap<String, String> omap) {
-    switch (words.getFirst()) {
-      case "setomapval" -> omap.put(words.get(2), words.get(3));
-      case "rmomapkey" -> omap.remove(words.get(2));
-      default -> require(!omap.isEmpty(), 2);
-    }
-    var dump = new StringBuilder();
-    omap.forEach((key, value) -> {
-      var bytes = value.getBytes(UTF_8);
-      dump.append(key).append("\nvalue (").append(bytes.length).append(" bytes) :\n");
-      for (int at = 0; at < bytes.length; at += 16) {
-        dump.append(HexFormat.of().toHexDigits(at))
-            .append("  ")
-            .append(
-                HexFormat.ofDelimiter(" ").formatHex(bytes, at, Math.min(at + 16, bytes.length)))
-            .append("  |.|\n");
+  private List<Object> eachPool(BiFunction<String, Pool, Object> row) {
+    return pools.entrySet().stream().map(it -> row.apply(it.getKey(), it.getValue())).toList();
+  }
+
+  private int poolId(String name) {
+    return List.copyOf(pools.keySet()).indexOf(name) + 1;
+  }
+
+  private Pool pool(String spec) {
+    return Objects.requireNonNull(pools.get(spec.split("/", 2)[0]));
+  }
+
+  private Object rados(List<String> words, Map<String, String> options) {
+    var omap = Objects.requireNonNull(omaps.get(namespace(options)));
+    return switch (words.getFirst()) {
+      case "lock" ->
+          lock(words.get(1), namespace(options), options.getOrDefault("--lock-cookie", ""));
+      case "setomapval" -> {
+        omap.put(words.get(2), words.get(3));
+        yield "";
       }
-      dump.append(HexFormat.of().toHexDigits(bytes.length)).append("\n\n");
-    });
-    return dump.toString();
+      case "rmomapkey" -> {
+        omap.remove(words.get(2));
+        yield "";
+      }
+      case "getomapval" -> {
+        require(!omap.isEmpty(), 2);
+        var value = omap.get(words.get(2));
+        yield value == null
+            ? new CommandResult(1, "No such key: " + words.get(2), "", Duration.ZERO, false)
+            : dump(value);
+      }
+      default -> {
+        require(!omap.isEmpty(), 2);
+        var all = new StringBuilder();
+        omap.forEach((key, value) -> all.append(key).append('\n').append(dump(value)));
+        yield all.toString();
+      }
+    };
+  }
+
+  private Object lock(String verb, String namespace, String cookie) {
+    switch (verb) {
+      case "get" -> require(locks.putIfAbsent(namespace, cookie) == null, 16);
+      case "break" -> require(locks.remove(namespace, cookie), 2);
+      default -> {
+        return Map.of(
+            "lockers",
+            Stream.ofNullable(locks.get(namespace))
+                .map(it -> Map.of("name", "client.4123", "cookie", it))
+                .toList());
+      }
+    }
+    return "";
+  }
+
+  private static String dump(String value) {
+    var bytes = value.getBytes(UTF_8);
+    var dump = new StringBuilder("value (" + bytes.length + " bytes) :\n");
+    for (int at = 0; at < bytes.length; at += 16) {
+      dump.append(HexFormat.of().toHexDigits(at))
+          .append("  ")
+          .append(HexFormat.ofDelimiter(" ").formatHex(bytes, at, Math.min(at + 16, bytes.length)))
+          .append("  |.|\n");
+    }
+    return dump.append(HexFormat.of().toHexDigits(bytes.length)).append("\n\n").toString();
   }
 
   private Object rbd(List<String> words, Map<String, String> options, ByteBuffer input) {
     var verb = words.removeFirst();
-    if (Set.of("snap", "trash", "namespace", "device").contains(verb)) {
+    if (Set.of("snap", "trash", "namespace", "device", "config").contains(verb)) {
       verb += " " + words.removeFirst();
     }
     var spec = words.stream().filter(word -> !word.equals("-")).findFirst().orElse("");
     return switch (verb) {
       case "namespace ls" ->
-          omaps.keySet().stream().skip(1).map(name -> Map.of("name", name)).toList();
+          omaps.keySet().stream()
+              .filter(name -> name.startsWith(spec + "/"))
+              .map(name -> Map.of("name", name.substring(spec.length() + 1)))
+              .toList();
+      case "config pool" ->
+          List.of(
+              Map.of(
+                  "name", "rbd_default_data_pool", "value", pool(words.getLast()).defaultDataPool));
       case "device list" -> {
         require(!options.containsKey("--device-type"), 22);
-        yield mounted.keySet().stream()
+        yield Stream.concat(mounted.keySet().stream(), mapped.keySet().stream())
             .map(name ->
                 Map.of(
                     "pool",
@@ -311,24 +423,19 @@ final class MemoryCeph implements Commands {
                     "snap",
                     "-",
                     "device",
-                    "/dev/" + name))
+                    mapped.containsKey(name) ? "/dev/rbd0" : "/dev/" + name))
             .toList();
       }
       case "ls" ->
           options.containsKey("--long")
-              ? in(namespace(spec + "/"), false)
+              ? in(spec, false)
                   .filter(it -> !it.name.equals(unreadable))
                   .flatMap(MemoryCeph::rows)
                   .toList()
-              : in(namespace(spec + "/"), false).map(it -> it.name).toList();
-      case "trash ls" ->
-          in(namespace(spec + "/"), true).map(it -> Map.of("id", id(it), "name", it.name)).toList();
+              : in(spec, false).map(it -> it.name).toList();
+      case "trash ls" -> in(spec, true).map(it -> Map.of("id", id(it), "name", it.name)).toList();
       case "du" ->
-          Map.of(
-              "images",
-              in(options.getOrDefault("--namespace", ""), false)
-                  .flatMap(MemoryCeph::sizes)
-                  .toList());
+          Map.of("images", in(namespace(options), false).flatMap(MemoryCeph::sizes).toList());
       case "info" ->
           info(spec.isEmpty() ? byId(options.getOrDefault("--image-id", "")) : image(spec));
       case "status" ->
@@ -337,7 +444,18 @@ final class MemoryCeph implements Commands {
               image(spec).watched ? List.of(Map.of("address", "10.0.0.7:0/1")) : List.of());
       case "snap ls" ->
           image(spec).snapshots.stream()
-              .map(it -> Map.of("id", it.id, "name", it.name, "timestamp", LONG_AGO))
+              .map(it ->
+                  Map.of(
+                      "id",
+                      it.id,
+                      "name",
+                      it.name,
+                      "size",
+                      it.sizeBytes,
+                      "protected",
+                      "" + it.isProtected,
+                      "timestamp",
+                      LONG_AGO))
               .toList();
       case "diff" ->
           diff(spec, options).stream()
@@ -363,11 +481,11 @@ final class MemoryCeph implements Commands {
       String verb, String spec, String target, Map<String, String> options, ByteBuffer input) {
     long size = Long.parseLong(options.getOrDefault("--size", "0").replace("B", ""));
     switch (verb) {
-      case "namespace create" -> omaps.put(namespace(spec + "/"), new TreeMap<>());
-      case "create" -> add(spec, size);
+      case "namespace create" -> omaps.put(spec, new TreeMap<>());
+      case "create" -> add(spec, size, options);
       case "clone" -> {
         var parent = find(spec);
-        var clone = add(target, parent.sizeBytes);
+        var clone = add(target, parent.sizeBytes, options);
         clone.blocks.putAll(parent.blocks);
         clone.parent = spec;
       }
@@ -425,8 +543,12 @@ final class MemoryCeph implements Commands {
   }
 
   private static String namespace(String spec) {
-    var parts = spec.split("/", -1);
-    return parts.length == 3 ? parts[1] : "";
+    return spec.substring(0, spec.lastIndexOf('/'));
+  }
+
+  private static String namespace(Map<String, String> options) {
+    var name = options.getOrDefault("--namespace", "");
+    return options.get("--pool") + (name.isEmpty() ? "" : "/" + name);
   }
 
   private static String last(String spec) {
@@ -465,10 +587,11 @@ final class MemoryCeph implements Commands {
         : image(spec);
   }
 
-  private Content add(String spec, long sizeBytes) {
+  private Content add(String spec, long sizeBytes, Map<String, String> options) {
     require(in(namespace(spec), false).noneMatch(it -> it.name.equals(last(spec))), 17);
     var image = new Content(++ids, last(spec), sizeBytes);
     image.namespace = namespace(spec);
+    image.dataPool = options.getOrDefault("--data-pool", pool(spec).defaultDataPool);
     images.add(image);
     return image;
   }
@@ -480,17 +603,7 @@ final class MemoryCeph implements Commands {
         new HashMap<String, Object>(
             Map.of("image", image.name, "id", id(image), "size", image.sizeBytes, "format", 2));
     if (!image.parent.isEmpty()) {
-      head.put(
-          "parent",
-          Map.of(
-              "pool",
-              "rbd",
-              "pool_namespace",
-              namespace(image.parent),
-              "image",
-              last(image.parent.replaceFirst("@.*", "")),
-              "snapshot",
-              last(image.parent)));
+      head.put("parent", parent(image));
     }
     if (image.watched) {
       head.put("lock_type", "exclusive");
@@ -512,6 +625,19 @@ final class MemoryCeph implements Commands {
                     "" + it.isProtected)));
   }
 
+  private static Map<String, String> parent(Content image) {
+    var namespace = (namespace(image.parent) + "/").split("/", -1);
+    return Map.of(
+        "pool",
+        namespace[0],
+        "pool_namespace",
+        namespace[1],
+        "image",
+        last(image.parent.replaceFirst("@.*", "")),
+        "snapshot",
+        last(image.parent));
+  }
+
   private static Stream<Map<String, Object>> sizes(Content image) {
     var rows = new ArrayList<Map<String, Object>>();
     var before = new TreeMap<Long, byte[]>();
@@ -530,22 +656,34 @@ final class MemoryCeph implements Commands {
     return rows.stream();
   }
 
-  private static Map<String, Object> info(Content image) {
-    return Map.of(
-        "id",
-        id(image),
-        "size",
-        image.sizeBytes,
-        "object_size",
-        OBJECT,
-        "block_name_prefix",
-        "rbd_data." + id(image),
-        "features",
-        List.of("layering"),
-        "access_timestamp",
-        LONG_AGO,
-        "modify_timestamp",
-        LONG_AGO);
+  private Map<String, Object> info(Content image) {
+    require(!image.name.equals(unreadable), 2);
+    var info =
+        new HashMap<String, Object>(
+            Map.of(
+                "snapshot_count",
+                image.snapshots.size(),
+                "id",
+                id(image),
+                "size",
+                image.sizeBytes,
+                "object_size",
+                OBJECT,
+                "block_name_prefix",
+                "rbd_data." + id(image),
+                "features",
+                List.of("layering"),
+                "access_timestamp",
+                LONG_AGO,
+                "modify_timestamp",
+                LONG_AGO));
+    if (!image.parent.isEmpty()) {
+      info.put("parent", parent(image));
+    }
+    if (!image.dataPool.isEmpty()) {
+      info.put("data_pool", image.dataPool);
+    }
+    return info;
   }
 
   // --- bytes

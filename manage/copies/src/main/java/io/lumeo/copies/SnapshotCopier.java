@@ -280,7 +280,7 @@ public final class SnapshotCopier {
 
   private TargetSpace room(Inventory there, String pool) throws NotFound {
     return there
-        .pool(pool)
+        .dataPool(pool)
         .map(found -> new TargetSpace(target, found))
         .orElseThrow(() ->
             new NotFound("%s has no pool %s any more; look again".formatted(there.system(), pool)));

@@ -86,7 +86,7 @@ public final class PoolInspections {
   private Inspection lookInto(String inspection, InspectionRequest request, Progress progress)
       throws StorageFailure {
     var clone =
-        system.inventory().volumes().stream()
+        system.outline().volumes().stream()
             .filter(volume -> inspectionOf(volume).equals(Optional.of(inspection)))
             .findFirst()
             .orElseThrow(() ->
@@ -146,7 +146,7 @@ public final class PoolInspections {
 
   /// The clones of inspections that did not end, each as a plan with the id of its inspection.
   public List<UnfinishedPlan> leftovers() throws StorageFailure {
-    var seen = system.inventory();
+    var seen = system.outline();
     var left = new ArrayList<UnfinishedPlan>();
     for (var volume : seen.volumes()) {
       var id = inspectionOf(volume);

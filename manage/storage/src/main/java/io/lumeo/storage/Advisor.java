@@ -287,7 +287,7 @@ public final class Advisor {
   }
 
   private Stream<Volume> volumesOf(Pool pool) {
-    return inventory.volumes().stream().filter(volume -> volume.pool().equals(pool.uuid()));
+    return inventory.volumes().stream().filter(volume -> volume.dataPool().equals(pool.uuid()));
   }
 
   private Advice manual(String template, Pool pool) {

@@ -72,6 +72,12 @@ public record Inventory(
     return Optional.empty();
   }
 
+  /// The pool whose space the new volumes of that one take: mostly itself.
+  public Optional<Pool> dataPool(String nameOrUuid) {
+    return pool(nameOrUuid)
+        .flatMap(pool -> pool(Objects.requireNonNullElse(pool.traits().dataPool(), pool.uuid())));
+  }
+
   /// The volume with this uuid, or this `pool/name`: the name of its pool, or of the pool that one
   /// draws from.
   public Optional<Volume> volume(String nameOrUuid) {

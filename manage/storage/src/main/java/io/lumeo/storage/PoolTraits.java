@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// @param hiddenMetadataReserve whether its metadata can run out while some still shows as free
 /// @param snapshotLimits null if the system takes snapshots however full the pool is
 /// @param volumeOptions what its new volumes take besides a name and a size
+/// @param dataPool the uuid of the pool whose space its new volumes take; null if they take its own
 public record PoolTraits(
     String term,
     boolean thin,
@@ -26,7 +27,8 @@ public record PoolTraits(
     @Nullable SnapshotLimits snapshotLimits,
     SnapshotNames snapshotNames,
     PoolRemedies remedies,
-    List<VolumeOption> volumeOptions) {
+    List<VolumeOption> volumeOptions,
+    @Nullable String dataPool) {
   /// Those of a pool whose volumes take no options.
   public PoolTraits(
       String term,
@@ -46,7 +48,8 @@ public record PoolTraits(
         snapshotLimits,
         snapshotNames,
         remedies,
-        List.of());
+        List.of(),
+        null);
   }
 
   /// The system refuses snapshots while the pool's data or metadata are over its self-extension

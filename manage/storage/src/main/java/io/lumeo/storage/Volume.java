@@ -2,6 +2,7 @@ package io.lumeo.storage;
 
 import java.time.Instant;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -46,11 +47,22 @@ public record Volume(
   /// @param quotaBytes the most it may take of its pool
   /// @param externalOrigin the file or device that is read where it has not been written
   /// @param exclusiveBytes what deleting it alone would free, where its system keeps count of that
+  /// @param dataPool the uuid of the pool whose space it takes, if that is not its own
   public record Attributes(
       @Nullable String address,
       @Nullable Long quotaBytes,
       @Nullable String externalOrigin,
-      @Nullable Long exclusiveBytes) {
+      @Nullable Long exclusiveBytes,
+      @Nullable String dataPool) {
+    /// Those of a volume whose data are in its own pool.
+    public Attributes(
+        @Nullable String address,
+        @Nullable Long quotaBytes,
+        @Nullable String externalOrigin,
+        @Nullable Long exclusiveBytes) {
+      this(address, quotaBytes, externalOrigin, exclusiveBytes, null);
+    }
+
     /// Those of a volume whose blocks have to be counted.
     public Attributes(
         @Nullable String address, @Nullable Long quotaBytes, @Nullable String externalOrigin) {
@@ -150,6 +162,11 @@ public record Volume(
 
   public boolean isSnapshot() {
     return kind == Kind.CLASSIC_SNAPSHOT || kind == Kind.THIN_SNAPSHOT;
+  }
+
+  /// The uuid of the pool whose space it takes: mostly [#pool], in which it has its name.
+  public String dataPool() {
+    return Objects.requireNonNullElse(attributes.dataPool(), pool);
   }
 
   /// The same with other tags.

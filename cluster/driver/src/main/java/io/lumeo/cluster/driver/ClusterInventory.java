@@ -49,7 +49,8 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
               "The cluster checks and mends itself; its status says what it waits for.",
               "lumeo cluster status",
               "Add a disk or a datanode to the cluster."),
-          VolumeOptions.ALL);
+          VolumeOptions.ALL,
+          null);
 
   ClusterInventory(ClusterStatus status) {
     this(status, null);

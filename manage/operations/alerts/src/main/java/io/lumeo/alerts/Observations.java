@@ -238,7 +238,7 @@ public final class Observations {
 
   private double virtualBytes(Pool pool, boolean withSnapshots) {
     return inventory.volumes().stream()
-        .filter(volume -> volume.pool().equals(pool.uuid()))
+        .filter(volume -> volume.dataPool().equals(pool.uuid()))
         .filter(volume -> withSnapshots || !volume.isSnapshot())
         .mapToLong(Volume::sizeBytes)
         .sum();

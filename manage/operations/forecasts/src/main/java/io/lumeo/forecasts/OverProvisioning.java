@@ -28,7 +28,7 @@ public record OverProvisioning(
     var promised = 0L;
     var withSnapshots = 0L;
     for (var volume : inventory.volumes()) {
-      if (volume.pool().equals(pool.uuid()) && volume.active() && isThin(volume)) {
+      if (volume.dataPool().equals(pool.uuid()) && volume.active() && isThin(volume)) {
         long bytes = volume.sizeBytes() * pool.traits().replicasOf(volume);
         withSnapshots += bytes;
         promised += volume.isSnapshot() ? 0 : bytes;

@@ -73,7 +73,7 @@ sealed interface SnapshotChoice {
       if (stop != null) {
         return new Refused(stop);
       }
-      var pool = inventory.pool(volume.pool());
+      var pool = inventory.pool(volume.dataPool());
       if (pool.isEmpty()) {
         return new Refused("nobody knows what %s draws from".formatted(volume.name()));
       }
@@ -179,7 +179,7 @@ sealed interface SnapshotChoice {
     private List<SnapshotFacts> trashed() {
       return inventory.volumes().stream()
           .filter(other ->
-              other.pool().equals(volume.pool())
+              other.dataPool().equals(volume.dataPool())
                   && TrashRun.isOfPolicy(other, context.configuration().trash(), context.now()))
           .map(VolumeSelection::facts)
           .toList();

@@ -85,7 +85,7 @@ public final class TrashRun {
 
   private static boolean isNearlyFull(Inventory inventory, Volume volume) {
     return inventory
-        .pool(volume.pool())
+        .pool(volume.dataPool())
         .filter(Pool::isThin) // these may well be given out
         .filter(pool -> isNearlyFull(pool.data()) || isNearlyFull(pool.metadata()))
         .isPresent();

@@ -40,7 +40,7 @@ public record OverProvisioningGuard(Configuration configuration, Optional<Databa
           case Change.CreateVolume made ->
               Optional.of(
                   new Promise(
-                      made.pool(),
+                      inventory.dataPool(made.pool()).map(Pool::uuid).orElse(made.pool()),
                       made.sizeBytes(),
                       traits -> traits.replicasOfNew(made.options())));
           case Change.CreateClone clone ->
@@ -60,7 +60,7 @@ public record OverProvisioningGuard(Configuration configuration, Optional<Databa
   /// The provisioned space that a change adds to a pool.
   private record Promise(String pool, long bytes, ToIntFunction<PoolTraits> replicas) {
     static Promise of(Volume like, long bytes) {
-      return new Promise(like.pool(), bytes, traits -> traits.replicasOf(like));
+      return new Promise(like.dataPool(), bytes, traits -> traits.replicasOf(like));
     }
   }
 

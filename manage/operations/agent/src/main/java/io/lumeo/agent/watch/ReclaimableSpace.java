@@ -80,7 +80,7 @@ record ReclaimableSpace(Inventory inventory, Map<String, SnapshotSpace> spaces) 
   private Map<String, List<SnapshotFacts>> lines(Pool pool) {
     var inIt =
         inventory.volumes().stream()
-            .filter(volume -> volume.pool().equals(pool.uuid()))
+            .filter(volume -> volume.dataPool().equals(pool.uuid()))
             .map(Volume::uuid)
             .collect(Collectors.toSet());
     return VolumeSelection.snapshots(inventory, Set.of()).stream()

@@ -117,7 +117,7 @@ final class RuleChanges {
           var run = SnapshotTags.run(volume.tags());
           return run != null && policies.contains(run.policy());
         })
-        .map(volume -> volume.pool())
+        .map(volume -> volume.dataPool())
         .collect(Collectors.toUnmodifiableSet());
   }
 }

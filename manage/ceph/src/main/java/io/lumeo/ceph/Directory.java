@@ -1,0 +1,171 @@
+package io.lumeo.ceph;
+
+import io.lumeo.storage.StorageFailure;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Remembers where each volume was last seen, so that a change reads only its own images: listing a
+/// namespace opens all of them. A place is only a hint. What is read there must have the uuid, or
+/// the namespace is listed after all. Safe for use by several threads.
+final class Directory {
+  private final String system;
+  private final CephReader reader;
+
+  /// By the uuids of the namespaces.
+  private final Map<String, Entries> namespaces = new HashMap<>();
+
+  /// @param places by the uuids of the volumes
+  private record Entries(Namespace namespace, Map<String, Place> places) {}
+
+  /// @param path as [Item#path]; empty if `rbd` does not find it by that
+  /// @param label its [Label#name]
+  private record Place(String path, @Nullable String label) {
+    static Place of(Item item) {
+      boolean isFound = item.isAddressable() && !item.image().inCephsTrash();
+      return isFound ? new Place(item.path(), item.label().name()) : new Place("", null);
+    }
+
+    String name() {
+      return label == null ? path.substring(path.indexOf('@') + 1) : label;
+    }
+
+    Place renamed(String from, String to) {
+      return path.equals(from) || path.startsWith(from + "@")
+          ? new Place(to + path.substring(from.length()), label)
+          : this;
+    }
+  }
+
+  Directory(String system, CephReader reader) {
+    this.system = system;
+    this.reader = reader;
+  }
+
+  /// The namespaces that have, or are, what has these uuids, in their order; each with just the
+  /// images of those.
+  List<Listing> read(OsdMap map, List<String> uuids) throws StorageFailure {
+    var wanted = new LinkedHashMap<Namespace, List<String>>();
+    for (var uuid : uuids) {
+      var namespace = namespaceOf(map, uuid);
+      if (namespace.isEmpty()) {
+        return list(map, uuids);
+      }
+      wanted.computeIfAbsent(namespace.get(), _ -> new ArrayList<>()).add(uuid);
+    }
+    var listings = new ArrayList<Listing>();
+    for (var entry : wanted.entrySet()) {
+      var namespace = entry.getKey();
+      var listing = reader.read(map, namespace, paths(namespace, entry.getValue()));
+      var images = listing.all().stream().map(it -> it.image().name()).collect(Collectors.toSet());
+      listings.add(
+          entry.getValue().stream().allMatch(listing::has)
+              ? listing.beside(name -> hasName(namespace, name, images))
+              : list(map, namespace));
+    }
+    return listings;
+  }
+
+  /// The same with all their images. Only for what has no place are other namespaces listed.
+  List<Listing> list(OsdMap map, List<String> uuids) throws StorageFailure {
+    var listings = new LinkedHashMap<Namespace, Listing>();
+    for (var uuid : uuids) {
+      var known = namespaceOf(map, uuid);
+      if (known.isEmpty() || !listings.containsKey(known.get())) {
+        var listing = known.isEmpty() ? search(map, uuid) : list(map, known.get());
+        listings.put(listing.namespace(), listing);
+      }
+    }
+    return List.copyOf(listings.values());
+  }
+
+  /// Just those namespaces.
+  List<Namespace> namespaces(OsdMap map, List<String> uuids) throws StorageFailure {
+    var found = new LinkedHashSet<Namespace>();
+    for (var uuid : uuids) {
+      var known = namespaceOf(map, uuid);
+      found.add(known.isEmpty() ? search(map, uuid).namespace() : known.get());
+    }
+    return List.copyOf(found);
+  }
+
+  private Listing search(OsdMap map, String uuid) throws StorageFailure {
+    for (var namespace : reader.namespaces(map, _ -> {})) {
+      var listing = list(map, namespace);
+      if (listing.has(uuid)) {
+        return listing;
+      }
+    }
+    throw Listing.gone(uuid, system);
+  }
+
+  /// All of one namespace.
+  Listing list(OsdMap map, Namespace namespace) throws StorageFailure {
+    var listing = reader.list(map, namespace);
+    var places = new HashMap<String, Place>();
+    listing.volumes().forEach(item -> places.put(item.uuid(), Place.of(item)));
+    synchronized (this) {
+      namespaces.put(namespace.uuid(), new Entries(namespace, places));
+    }
+    return listing;
+  }
+
+  /// Notes what the steps of a plan have done.
+  synchronized void follow(List<Step> steps) {
+    for (var step : steps) {
+      var places = placesOf(step.namespace());
+      switch (step.action()) {
+        case LABEL -> Label.of(step.value()).ifPresent(label -> place(places, step.path(), label));
+        case RENAME -> places.replaceAll((_, it) -> it.renamed(step.path(), step.value()));
+        case REMOVE -> places.values().removeIf(it -> it.path().equals(step.path()));
+        default -> {}
+      }
+    }
+  }
+
+  private static void place(Map<String, Place> places, String path, Label label) {
+    if (label.hidden()) {
+      places.values().removeIf(it -> it.path().equals(path));
+    } else if (label.uuid() != null) {
+      places.put(label.uuid(), new Place(path, label.name()));
+    }
+  }
+
+  /// Where it was last seen.
+  synchronized Optional<Namespace> namespaceOf(OsdMap map, String uuid) {
+    return namespaces.entrySet().stream()
+        .filter(it -> it.getKey().equals(uuid) || it.getValue().places().containsKey(uuid))
+        .findFirst()
+        .flatMap(it -> it.getValue().namespace().in(map))
+        .or(() -> reader.dataPool(map, uuid));
+  }
+
+  private synchronized List<String> paths(Namespace namespace, Collection<String> uuids) {
+    return uuids.stream()
+        .map(placesOf(namespace.uuid())::get)
+        .filter(Objects::nonNull)
+        .map(Place::path)
+        .filter(path -> !path.isEmpty())
+        .toList();
+  }
+
+  /// @param read the images of which more is known now
+  private synchronized boolean hasName(Namespace namespace, String name, Set<String> read) {
+    return placesOf(namespace.uuid()).values().stream()
+        .anyMatch(it -> it.name().equals(name) && !read.contains(Item.imageIn(it.path())));
+  }
+
+  private Map<String, Place> placesOf(String namespace) {
+    var entries = namespaces.get(namespace);
+    return entries == null ? new HashMap<>() : entries.places();
+  }
+}

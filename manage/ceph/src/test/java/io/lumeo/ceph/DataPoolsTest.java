@@ -1,0 +1,113 @@
+package io.lumeo.ceph;
+
+import static io.lumeo.ceph.Client.MIB;
+import static io.lumeo.ceph.Client.SIZE;
+import static io.lumeo.ceph.Client.snapshotOf;
+import static io.lumeo.ceph.Client.tags;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.OutOfSpace;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.UsageSample;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// An image has its name in one pool, and may take the space of another.
+class DataPoolsTest {
+  private final MemoryCeph host = new MemoryCeph();
+  private final MemoryCeph.Pool ec = host.addPool("ec");
+  private Client ceph;
+  private String db;
+
+  @BeforeEach
+  void begin(@TempDir Path folder) throws StorageFailure {
+    ec.isErasureCoded = true;
+    ec.quotaBytes = 64 * MIB;
+    ec.storedBytes = 60 * MIB;
+    ceph = Client.of(host, Map.of("pools", "rbd"), folder, InstantSource.system());
+    ceph.rbd("create", "--size", SIZE + "B", "--data-pool=ec", "rbd/db");
+    db = ceph.volume("rbd/db").uuid();
+  }
+
+  @Test
+  void itIsAPoolWithItsOwnFiguresWhoseQuotaCanBeRaised() throws StorageFailure {
+    var data = ceph.volume(db).dataPool();
+
+    assertThat(ceph.system().inventory().pools())
+        .extracting(Pool::uuid, pool -> pool.traits().term())
+        .containsExactly(tuple(ceph.volume(db).pool(), "RBD pool"), tuple(data, "RBD data pool"));
+    assertThat(ceph.system().details(db)).containsEntry("dataPool", "ec");
+    assertThat(ceph.system().snapshotSpace(data)).isEmpty();
+    assertThatThrownBy(() -> ceph.create(data, "x")).hasMessageContaining("only for the data");
+
+    var raise = new Change.ExtendPoolData(data, 128 * MIB);
+    assertThat(ceph.system().preview(raise).steps()).hasSize(1);
+    ceph.apply(raise);
+
+    assertThat(ceph.system().usage())
+        .extracting(UsageSample::uuid, UsageSample::data)
+        .contains(tuple(data, new Usage(128 * MIB, 60 * MIB)));
+  }
+
+  @Test
+  void aCloneTakesTheSpaceThatItsSourceTakes() throws StorageFailure {
+    var clone = ceph.make(new Change.CreateClone(db, "twin", true, tags()), db);
+
+    assertThat(ceph.volume(clone).dataPool()).isEqualTo(ceph.pool("ec"));
+  }
+
+  @Test
+  void aNamespaceTakesTheSpaceOfItsPool() throws StorageFailure {
+    ceph.rbd("namespace", "create", "rbd/tenant");
+    var image = ceph.create(ceph.pool("rbd/tenant"), "vm");
+
+    assertThat(ceph.volume(image).dataPool()).isEqualTo(ceph.pool("rbd"));
+  }
+
+  @Test
+  void whenItIsFullOnlyWhatWouldWaitForItIsRefused() throws StorageFailure {
+    var monday = ceph.snapshot(db, "monday");
+    ec.flags.add("full_quota");
+
+    assertThat(ceph.system().inventory().pools())
+        .extracting(pool -> pool.health().state())
+        .containsExactly(Health.State.OK, Health.State.OUT_OF_SPACE);
+    assertThatThrownBy(() -> ceph.system().plan(snapshotOf(db, "tuesday")))
+        .isInstanceOf(OutOfSpace.class)
+        .hasMessageContaining("the pool ec is full");
+    ceph.apply(new Change.Trash(monday, Duration.ZERO));
+    ceph.apply(new Change.Purge(monday));
+    ceph.create(ceph.pool("rbd"), "plain");
+  }
+
+  @Test
+  void aCopyNeedsRoomWhereNewImagesGetTheirData() throws StorageFailure {
+    ceph.write("rbd/db", 0, (int) (5 * MIB), 1);
+    var monday = ceph.snapshot(db, "monday");
+    ceph.rbd("namespace", "create", "rbd/tenant");
+    host.rbd.defaultDataPool = "ec";
+    var copier =
+        new SnapshotCopier(ceph.system(), ceph.system(), (_, change) -> ceph.apply(change));
+    var request = new CopyRequest(monday, ceph.pool("rbd/tenant"), "copy", tags(), "copy");
+    assertThatThrownBy(() -> copier.rehearse(request)).isInstanceOf(OutOfSpace.class);
+
+    ec.storedBytes = 0;
+
+    assertThat(ceph.volume(copier.copy(request, Progress.none()).volume()).dataPool())
+        .isEqualTo(ceph.pool("ec"));
+  }
+}

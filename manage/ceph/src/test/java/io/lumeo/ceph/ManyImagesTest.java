@@ -1,0 +1,151 @@
+package io.lumeo.ceph;
+
+import static io.lumeo.ceph.Client.SIZE;
+import static io.lumeo.ceph.Client.snapshotOf;
+import static io.lumeo.ceph.Client.tags;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.AlreadyExists;
+import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.Volume;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A change reads only its own images, and is not misled by where they once were.
+class ManyImagesTest {
+  private final MemoryCeph host = new MemoryCeph();
+  private Path state;
+  private Client ceph;
+
+  @BeforeEach
+  void begin(@TempDir Path folder) throws StorageFailure {
+    state = folder;
+    ceph = open(host, folder);
+  }
+
+  private static Client open(MemoryCeph host, Path state) throws StorageFailure {
+    return Client.of(host, Map.of(), state, InstantSource.fixed(Instant.EPOCH));
+  }
+
+  private record Cost(int processes, long printedBytes) {}
+
+  /// Of every kind of change, and of reading a delta, after one look.
+  private Cost costAmong(int images) throws StorageFailure {
+    var cluster = new MemoryCeph();
+    cluster.populate("rbd", images);
+    var client = open(cluster, state.resolve("of-" + images));
+    var seen = client.system().outline();
+    var pool = seen.pools().getFirst().uuid();
+    var image = seen.volume("rbd/vm0").orElseThrow().uuid();
+    var daily = seen.volume("rbd/vm0-daily").orElseThrow().uuid();
+    client.write("rbd/vm0", 0, 4096, 1);
+    cluster.ran.clear();
+    cluster.printedBytes.set(0);
+
+    var noon = client.snapshot(image, "noon");
+    client.apply(new Change.Rename(image, "renamed"));
+    assertThat(client.system().delta(noon, daily).written()).containsExactly(new Extent(0, 4096));
+    client.system().open(noon, List.of(new Extent(0, 512)), false).close();
+    client.apply(new Change.RollBack(image, noon, true, "safety"));
+    var clone = client.make(new Change.CreateClone(noon, "clone", true, tags()), noon);
+    client.apply(new Change.Trash(clone, Duration.ZERO));
+    client.apply(new Change.Purge(clone));
+    var copy =
+        client.make(
+            new Change.BeginCopy(pool, "copy", SIZE, null, "a", "b", Instant.EPOCH, tags()), pool);
+    client.apply(new Change.CompleteCopy(copy));
+    client.apply(new Change.Delete(copy));
+    client.create(pool, "copy");
+
+    assertThat(cluster.ran).noneMatch(it -> it.toString().matches(".* (--long|listomapvals) .*"));
+    return new Cost(cluster.ran.size(), cluster.printedBytes.get());
+  }
+
+  @Test
+  void changesAmongTenThousandImagesCostWhatTheyCostAlone() throws StorageFailure {
+    var alone = costAmong(1);
+    var among = costAmong(10_000);
+
+    assertThat(among.processes()).isEqualTo(alone.processes());
+    assertThat(among.printedBytes())
+        .as("but for longer ids")
+        .isLessThan(alone.printedBytes() + 1024);
+  }
+
+  @Test
+  void anImageIsFollowedWhenOthersRenameItAndGiveItsNameAway() throws StorageFailure {
+    var db = ceph.create(ceph.pool("rbd"), "db");
+    ceph.rbd("rename", "rbd/db", "rbd/old");
+    ceph.rbd("create", "--size", "512B", "rbd/db");
+
+    ceph.apply(new Change.Delete(db));
+
+    assertThat(ceph.paths("rbd")).containsExactly("db");
+  }
+
+  @Test
+  void aSnapshotThatOthersTookAgainIsAnother() throws StorageFailure {
+    var monday = ceph.snapshot(ceph.create(ceph.pool("rbd"), "db"), "monday");
+    ceph.rbd("snap", "rm", "rbd/db@monday");
+    ceph.rbd("snap", "create", "rbd/db@monday");
+
+    assertThatThrownBy(() -> ceph.system().delta(monday, null)).isInstanceOf(NotFound.class);
+  }
+
+  @Test
+  void aNameIsTakenForAsLongAsAnotherImageHasIt() throws StorageFailure {
+    var pool = ceph.pool("rbd");
+    var log = ceph.create(pool, "log");
+    ceph.snapshot(ceph.create(pool, "db"), "monday");
+    assertThatThrownBy(() -> ceph.system().plan(snapshotOf(log, "monday")))
+        .isInstanceOf(AlreadyExists.class);
+
+    ceph.rbd("snap", "rm", "rbd/db@monday");
+    ceph.snapshot(log, "monday");
+
+    ceph.rbd("create", "--size", "512B", "rbd/unseen");
+    assertThatThrownBy(() -> ceph.create(pool, "unseen")).isInstanceOf(AlreadyExists.class);
+    assertThat(ceph.paths("rbd")).containsExactly("log", "log@monday", "db", "unseen");
+  }
+
+  @Test
+  void whatIsAskedOfEachImageIsAskedOnceByAllProcessesAndNotAllAtOnce() throws StorageFailure {
+    host.addPool("ec").isErasureCoded = true;
+    host.populate("rbd", Facts.MOST_ASKED + 1);
+    assertThat(ceph.system().outline().warnings())
+        .singleElement()
+        .asString()
+        .startsWith("1 images of rbd count as having no data pool");
+    assertThat(open(host, state).system().outline().warnings()).isEmpty();
+    host.ran.clear();
+
+    var seen = open(host, state).system().outline();
+
+    assertThat(host.ran).hasSizeLessThan(12);
+    assertThat(seen.volumes())
+        .filteredOn(Volume::isSnapshot)
+        .allMatch(it -> it.createdAt() != null);
+  }
+
+  @Test
+  void listingsMayPrintMoreThanOtherCommands() throws StorageFailure {
+    host.populate("rbd", 1);
+    ceph.system().inventory();
+
+    assertThat(host.ran)
+        .filteredOn(it -> it.toString().matches(".* (--long|listomapvals|du) .*"))
+        .hasSize(3)
+        .allMatch(it -> it.outputLimitBytes() >= 1 << 30 && it.deadline().toMinutes() >= 10);
+  }
+}

@@ -1,0 +1,118 @@
+package io.lumeo.ceph;
+
+import static io.lumeo.ceph.Client.tags;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.storage.Change;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Moved;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The Lumeos of two hosts lose nothing of each other's.
+class TwoHostsTest {
+  private static final String HOLD = OwnTags.hold("audit");
+
+  private final MemoryCeph host = new MemoryCeph();
+  private Instant now = Instant.EPOCH;
+  private Path folder;
+  private Client here;
+  private String db;
+  private String monday;
+
+  @BeforeEach
+  void begin(@TempDir Path own) throws StorageFailure {
+    folder = own;
+    here = open("here");
+    db = here.create(here.pool("rbd"), "db");
+    monday = here.snapshot(db, "monday");
+  }
+
+  private Client open(String state) throws StorageFailure {
+    return Client.of(host, Map.of(), folder.resolve(state), () -> now);
+  }
+
+  /// As another host that has the lock.
+  private void holdMonday() {
+    var labels = Objects.requireNonNull(host.omaps.get("rbd"));
+    labels.compute(labels.lastKey(), (_, it) -> it.replace("[", "[\"" + HOLD + "\","));
+  }
+
+  @Test
+  void aLabelIsReadAndWrittenUnderTheLock() throws StorageFailure {
+    var plan = here.system().plan(new Change.SetTags(monday, tags("a"), tags()));
+    var underLock = new ArrayList<Boolean>();
+    host.before =
+        line -> {
+          if (line.contains(Label.OBJECT) && !line.contains("lock")) {
+            underLock.add(host.locks.containsKey("rbd"));
+          }
+        };
+
+    here.system().apply(plan, Progress.none());
+
+    assertThat(underLock).containsExactly(true, true, true);
+    assertThat(host.locks).isEmpty();
+  }
+
+  @Test
+  void whoWaitsForTheOtherSeesItsHold() throws StorageFailure {
+    var plan = here.system().plan(new Change.SetTags(monday, tags("a"), tags()));
+    host.locks.put("rbd", "there");
+    host.before =
+        line -> {
+          if (line.contains("lock") && line.contains("info") && host.locks.remove("rbd", "there")) {
+            holdMonday();
+          }
+        };
+
+    assertThatThrownBy(() -> here.system().apply(plan, Progress.none())).isInstanceOf(Moved.class);
+
+    here.apply(plan.change());
+    assertThat(here.volume(monday).tags()).contains("a", HOLD);
+  }
+
+  @Test
+  void afterAStepThatOutlastedTheLockWhatFollowsIsCheckedAgain() throws StorageFailure {
+    host.before =
+        line -> {
+          if (line.contains("rollback")) {
+            now = now.plusSeconds(3600);
+            host.locks.clear();
+            holdMonday();
+          }
+        };
+
+    assertThatThrownBy(() -> here.apply(new Change.RollBack(db, monday, false, null)))
+        .hasMessageContaining("is held now");
+
+    assertThat(here.paths("rbd")).contains("db@monday");
+  }
+
+  @Test
+  void aStateFolderKeepsItsCookieAndSharesItWithNoOther() throws StorageFailure {
+    var cookies = new ArrayList<String>();
+    host.before =
+        line -> {
+          if (line.contains("setomapval")) {
+            cookies.add(host.locks.get("rbd"));
+          }
+        };
+
+    here.apply(new Change.SetTags(db, tags("a"), tags()));
+    open("here").apply(new Change.SetTags(db, tags("b"), tags()));
+    open("there").apply(new Change.SetTags(db, tags("c"), tags()));
+
+    assertThat(cookies.getFirst()).isEqualTo(cookies.get(1)).isNotEqualTo(cookies.get(2));
+    assertThat(here.volume(db).tags()).contains("a", "b", "c");
+  }
+}
