@@ -85,6 +85,7 @@ final class RecentClasses {
       }
     }
     Files.setPosixFilePermissions(written, Files.getPosixFilePermissions(jar));
+    Files.setLastModifiedTime(written, Files.getLastModifiedTime(jar)); // a package fixes the times
     Files.move(written, jar, StandardCopyOption.ATOMIC_MOVE);
   }
 

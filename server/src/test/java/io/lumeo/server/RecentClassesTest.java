@@ -9,6 +9,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.util.zip.ZipFile;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Test;
@@ -26,8 +27,14 @@ class RecentClassesTest {
     Files.copy(library, jar);
     assertThat(oldest(jar)).as("the library as it comes").isLessThan(ClassFile.JAVA_6_VERSION);
 
+    var time = FileTime.fromMillis(1000);
+    Files.setLastModifiedTime(jar, time);
+
     RecentClasses.rewrite(jar);
 
+    assertThat(Files.getLastModifiedTime(jar))
+        .as("or a package's caches are refused")
+        .isEqualTo(time);
     assertThat(oldest(jar)).isGreaterThanOrEqualTo(ClassFile.JAVA_6_VERSION);
     var urls = new URL[] {jar.toUri().toURL()};
     try (var loader = new URLClassLoader(urls, ClassLoader.getPlatformClassLoader());

@@ -67,21 +67,28 @@ public final class Printer {
     var rows = new ArrayList<List<String>>();
     rows.add(columns.stream().map(Column::title).toList());
     for (var item : items) {
-      rows.add(columns.stream().map(column -> cell(column.value().apply(item))).toList());
+      var row = new ArrayList<String>(columns.size());
+      for (var column : columns) {
+        row.add(cell(column.value().apply(item)));
+      }
+      rows.add(row);
     }
     var widths = widths(rows);
+    var text = new StringBuilder(); // one write, not one for each line
     for (var row : rows) {
-      out.println(line(row, columns, widths));
+      text.append(line(row, columns, widths)).append(System.lineSeparator());
     }
+    out.print(text);
     out.flush();
   }
 
   private static <T> String line(List<String> row, List<Column<T>> columns, int[] widths) {
     var line = new StringBuilder();
     for (int i = 0; i < widths.length; i++) {
-      var padding = " ".repeat(widths[i] - row.get(i).length());
-      line.append(columns.get(i).right() ? padding + row.get(i) : row.get(i) + padding);
-      line.append("  ");
+      var cell = row.get(i);
+      int padding = widths[i] - cell.length();
+      int before = columns.get(i).right() ? padding : 0;
+      line.repeat(' ', before).append(cell).repeat(' ', padding - before + 2);
     }
     return line.toString().stripTrailing();
   }
@@ -201,7 +208,7 @@ public final class Printer {
 
   /// The same on one line.
   public static String oneLine(String text) {
-    return plain(text).replace('\n', '?').replace('\t', '?');
+    return isPrintableAscii(text) ? text : plain(text).replace('\n', '?').replace('\t', '?');
   }
 
   /// JSON or YAML of the same meaning, in which such characters are escaped. Both have them only

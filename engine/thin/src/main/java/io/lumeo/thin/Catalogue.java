@@ -747,7 +747,7 @@ final class Catalogue implements Closeable {
   /// Most devices of a large pool were made in batches, many at one instant.
   private Instant instant(String text) {
     if (!text.equals(lastInstantText)) {
-      lastInstant = Instant.parse(text);
+      lastInstant = IsoInstant.parse(text);
       lastInstantText = text;
     }
     return lastInstant;

@@ -372,7 +372,7 @@ public final class Volumes implements Closeable {
   /// Who a volume is, whatever it is called. A volume that takes the number of a deleted one is
   /// another; of a device that others made, nothing but the number is known.
   public UUID uuid(Volume volume) {
-    var born = volume.createdAt() == null ? "" : volume.createdAt().toString();
+    var born = volume.createdAt() == null ? "" : IsoInstant.format(volume.createdAt());
     return UUID.nameUUIDFromBytes(
         (uuid() + " " + volume.id() + " " + born).getBytes(StandardCharsets.UTF_8));
   }

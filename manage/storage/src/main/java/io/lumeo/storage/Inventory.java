@@ -110,7 +110,7 @@ public record Inventory(
   /// As people name a pool: `vg0/thin`, or `images`.
   public String nameOf(Pool pool) {
     var outer = outermost(pool);
-    return outer.equals(pool) ? pool.name() : outer.name() + "/" + pool.name();
+    return outer.uuid().equals(pool.uuid()) ? pool.name() : outer.name() + "/" + pool.name();
   }
 
   /// The name of the pool or volume of that uuid.

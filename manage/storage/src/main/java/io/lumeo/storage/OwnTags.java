@@ -2,6 +2,7 @@ package io.lumeo.storage;
 
 import io.lumeo.storage.StorageFailure.Refused;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -9,7 +10,6 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Lumeo's own volume tags. They are stored with the volume, by LVM or in the pool's catalogue, so
@@ -221,10 +221,12 @@ public final class OwnTags {
   }
 
   private static Optional<String> valueOf(String key, Collection<String> tags) {
-    return tags.stream()
-        .filter(tag -> tag.startsWith(key))
-        .map(tag -> tag.substring(key.length()))
-        .findFirst();
+    for (var tag : tags) {
+      if (tag.startsWith(key)) {
+        return Optional.of(tag.substring(key.length()));
+      }
+    }
+    return Optional.empty();
   }
 
   /// Refuses to remove a held volume. A hold may be newer than the decision to remove: in a long
@@ -293,14 +295,19 @@ public final class OwnTags {
   /// The tags as lists show them: those of people, then a hold and a policy in words. Lumeo's other
   /// records are left out.
   public static List<String> forPeople(Collection<String> tags) {
-    return Stream.of(
-            tags.stream().filter(tag -> !isRecord(tag)),
-            valueOf(POLICY, tags).map("policy %s"::formatted).stream(),
-            tags.stream()
-                .filter(tag -> tag.startsWith(HOLD))
-                .map(tag -> "held by " + tag.substring(HOLD.length())))
-        .flatMap(words -> words)
-        .toList();
+    var shown = new ArrayList<String>();
+    var holds = new ArrayList<String>();
+    for (var tag : tags) {
+      if (!isRecord(tag)) {
+        shown.add(tag);
+      }
+      if (tag.startsWith(HOLD)) {
+        holds.add("held by " + tag.substring(HOLD.length()));
+      }
+    }
+    valueOf(POLICY, tags).ifPresent(policy -> shown.add("policy %s".formatted(policy)));
+    shown.addAll(holds);
+    return List.copyOf(shown);
   }
 
   /// The tags of people in a sentence: `the tags a, b` or `no tags`.

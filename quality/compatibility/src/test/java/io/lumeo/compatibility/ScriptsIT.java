@@ -7,6 +7,7 @@ import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
@@ -156,6 +157,7 @@ class ScriptsIT {
   void aListOfAClusterStartsFromItsOwnCacheOnceThereIsOne() throws IOException {
     program(jdk("root/opt/jdk-25", "25.0.1+8").resolve("bin/java"), "echo \"$*\"");
     var lumeo = installed();
+    Files.createFile(scratch.resolve("lumeo/lists.jar"));
     Files.createFile(scratch.resolve("lumeo/lists-25.0.1+8.aot"));
     var cluster = scratch.resolve("cluster");
     Files.createFile(Files.createDirectories(cluster.resolve("admin")).resolve("masters"));
@@ -172,6 +174,20 @@ class ScriptsIT {
         .contains("/cluster-lists-25", "-Dlumeo.boringssl=true");
     assertThat(run(lumeo, root(), "ls", "--dir", scratch).stdout()).contains("/lists-25");
     assertThat(run(lumeo, root(), "cluster", "rebalance").stdout()).doesNotContain("lists-25");
+  }
+
+  @Test
+  void aListNeverRunsFromAMergedArchiveThatIsOlderThanItsParts() throws IOException {
+    program(jdk("root/opt/jdk-25", "25.0.1+8").resolve("bin/java"), "echo \"$*\"");
+    var lumeo = installed();
+    var merged = Files.createFile(scratch.resolve("lumeo/lists.jar"));
+    assertThat(run(lumeo, root(), "ls").stdout()).contains("/lists.jar ");
+
+    Files.setLastModifiedTime(merged, FileTime.fromMillis(0));
+
+    assertThat(run(lumeo, root(), "ls").stdout())
+        .contains("/server.jar ")
+        .doesNotContain("lists.jar");
   }
 
   @ParameterizedTest

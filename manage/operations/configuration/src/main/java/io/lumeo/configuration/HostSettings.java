@@ -131,7 +131,7 @@ public record HostSettings(String name, Location location) {
 
     @Override
     public Object identity() {
-      return this;
+      return List.of(kind(), options);
     }
 
     /// Not its options: only the driver knows which are confidential.
