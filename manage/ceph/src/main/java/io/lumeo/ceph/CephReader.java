@@ -32,6 +32,9 @@ final class CephReader {
 
   private static final int LISTINGS = 3;
 
+  private static final Pattern SLOW_TO_COUNT =
+      Pattern.compile("fast-diff map is invalid for (.+)\\. operation may be slow");
+
   /// `rados getomapval` fails so, with the status of every other failure.
   private static final Pattern NO_KEY = Pattern.compile("(?m)^No such key: ");
 
@@ -315,10 +318,22 @@ final class CephReader {
   }
 
   /// By keys, the bytes of the objects that were written since the snapshot before: `rbd du`.
-  Map<String, Long> written(Namespace namespace) throws StorageFailure {
+  ///
+  /// @param warnings hears of the images whose every object had to be asked
+  Map<String, Long> written(Namespace namespace, Consumer<String> warnings) throws StorageFailure {
     var du = client.rbd("du", "--pool", namespace.pool().name(), "--namespace", namespace.name());
     var written = new HashMap<String, Long>();
-    for (var row : client.ask(large(CephClient.query(du))).at("images").each()) {
+    var query = large(CephClient.query(du));
+    var result = client.run(query);
+    SLOW_TO_COUNT
+        .matcher(result.stderr())
+        .results()
+        .map(found -> Words.printable(namespace.spec(found.group(1))))
+        .forEach(spec ->
+            warnings.accept(
+                "%s is slow to count, as its object map is invalid; mend it: %s"
+                    .formatted(spec, client.typed("rbd", "object-map", "rebuild", spec))));
+    for (var row : Answer.parse("rbd", client.output(query, result)).at("images").each()) {
       var snapshot = row.at("snapshot_id");
       written.put(
           row.at("id").text() + (snapshot.isThere() ? "." + snapshot.whole() : ""),

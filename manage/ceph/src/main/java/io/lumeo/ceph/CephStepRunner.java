@@ -173,7 +173,7 @@ final class CephStepRunner implements StepRunner<Step> {
           ? Optional.empty()
           : Optional.of("'%s' was renamed or removed".formatted(step.path()));
     }
-    if (isOvertaken(step, item.get())) {
+    if (isOvertaken(step, item.get()) && !isSuperseded(step)) {
       return Optional.of("'%s' was changed since".formatted(step.path()));
     }
     if (step.action() == Step.Action.REMOVE && OwnTags.isHeld(item.get().tags())) {
@@ -199,8 +199,19 @@ final class CephStepRunner implements StepRunner<Step> {
     };
   }
 
+  /// The last step of a copy hides the image that received it. That image may receive the next by
+  /// now, which is no reason to take the first back.
+  private boolean isSuperseded(Step step) {
+    return step.action() == Step.Action.LABEL
+        && step.value().equals(Json.text(Label.hiding(null)))
+        && find(step).filter(it -> isOvertaken(step, it)).isPresent();
+  }
+
   @Override
   public void run(Step step, Progress progress) throws StepFailed, StorageFailure {
+    if (isSuperseded(step)) {
+      return;
+    }
     if (isResumed && step.action() == Step.Action.ROLL_BACK) {
       keepWhatIsThere(step);
     }

@@ -271,7 +271,7 @@ final class CephSystem implements StorageSystem {
       var listing = directory.list(map, namespace);
       spaces(listing, it -> volumes.contains(it.uuid()), progress)
           .forEach(it -> bytes.put(it.snapshot(), it.uniqueBytes()));
-      var written = reader.written(namespace);
+      var written = reader.written(namespace, _ -> {});
       listing.volumes().stream()
           .filter(item -> !item.isSnapshot() && written.containsKey(item.key()))
           .forEach(image -> bytes.put(image.uuid(), written.get(image.key())));
@@ -381,11 +381,10 @@ final class CephSystem implements StorageSystem {
     if (plan.isEmpty()) {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
-    var map = mapFor(plan.change());
     return locks.holding(
-        directory.namespaces(map, Planner.subjects(plan.change())),
+        directory.namespaces(mapFor(plan.change()), Planner.subjects(plan.change())),
         plan.change(),
-        lease -> run(plan, map, lease, progress));
+        lease -> run(plan, recentMap(), lease, progress));
   }
 
   private Outcome run(Plan plan, OsdMap map, @Nullable Lease lease, Progress progress)

@@ -55,6 +55,10 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
     look.figures().checks().stream()
         .filter(check -> !SAID_ELSEWHERE.contains(check.code()) && !isOfShownPools(check))
         .forEach(this::check);
+    var seen = advisor.inventory();
+    seen.warnings()
+        .forEach(
+            warning -> symptoms.add(Trouble.TOOL_WARNING, seen.system(), true, warning, List.of()));
     flags();
     versions(versions.at("overall"));
     for (var namespace : look.pools()) {

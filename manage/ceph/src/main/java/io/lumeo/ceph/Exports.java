@@ -21,7 +21,7 @@ final class Exports {
 
   /// Beyond so many deltas, the one that was used longest ago and has no stream waiting is
   /// forgotten.
-  private static final int REMEMBERED = 64;
+  static final int REMEMBERED = 64;
 
   private final CephClient client;
 
@@ -46,7 +46,6 @@ final class Exports {
   }
 
   synchronized void remember(Item snapshot, Diffs.Range range, Delta delta) {
-
     deltas.put(snapshot.uuid(), new Asked(range, delta.written()));
     if (deltas.size() > REMEMBERED) {
       deltas.keySet().stream()

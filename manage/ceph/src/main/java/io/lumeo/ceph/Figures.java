@@ -18,9 +18,12 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
   private static final List<String> DEGRADING =
       List.of("PG_AVAILABILITY", "OBJECT_UNFOUND", "PG_DAMAGED", "OSD_DOWN", "PG_DEGRADED");
 
+  /// Of an image, unless it was made otherwise.
+  private static final long OBJECT_BYTES = 4 << 20;
+
   /// @param storedBytes what clients have written, without replicas
   /// @param availableBytes what they can write before the first OSD is full
-  record Space(long storedBytes, long availableBytes) {}
+  record Space(long storedBytes, long availableBytes, long objects) {}
 
   /// One of Ceph's health checks, in its own words.
   record Check(String code, String summary, List<String> details) {}
@@ -31,7 +34,10 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
       var stats = pool.at("stats");
       spaces.put(
           pool.at("id").whole(),
-          new Space(stats.at("stored").whole(), stats.at("max_avail").whole()));
+          new Space(
+              stats.at("stored").whole(),
+              stats.at("max_avail").whole(),
+              stats.at("objects").whole()));
     }
     var checks = new ArrayList<Check>();
     for (var code : health.at("checks").names()) {
@@ -47,10 +53,16 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
     return new Figures(spaces, checks);
   }
 
-  /// A pool is as large as its quota, or as what it holds and can still take if that is less.
+  /// A pool is as large as its quota, or as what it holds and can still take if that is less. A
+  /// quota of objects limits what it can still take.
   Usage usage(OsdMap.RadosPool pool) {
-    var space = spaces.getOrDefault(pool.id(), new Space(0, 0));
-    long room = space.storedBytes() + space.availableBytes();
+    var space = spaces.getOrDefault(pool.id(), new Space(0, 0, 0));
+    long freeBytes = space.availableBytes();
+    long freeObjects = Math.max(0, pool.quotaObjects() - space.objects());
+    if (pool.quotaObjects() > 0 && freeObjects <= freeBytes / OBJECT_BYTES) {
+      freeBytes = freeObjects * OBJECT_BYTES;
+    }
+    long room = space.storedBytes() + freeBytes;
     long size = pool.quotaBytes() > 0 ? Math.min(pool.quotaBytes(), room) : room;
     return new Usage(size, Math.min(size, space.storedBytes()));
   }

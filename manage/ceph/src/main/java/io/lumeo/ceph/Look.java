@@ -76,7 +76,7 @@ record Look(
       look.times.put(namespace.uuid(), reader.snapshotTimes(listing));
       if (withSizes && !listing.all().isEmpty()) {
         try {
-          look.written.put(namespace.uuid(), reader.written(namespace));
+          look.written.put(namespace.uuid(), reader.written(namespace, listing.warnings()::add));
         } catch (CommandFailed | TimedOut | NotFound e) {
           listing
               .warnings()

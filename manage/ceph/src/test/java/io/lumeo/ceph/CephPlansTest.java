@@ -4,9 +4,12 @@ import static io.lumeo.ceph.Client.MIB;
 import static io.lumeo.ceph.Client.SIZE;
 import static io.lumeo.ceph.Client.snapshotOf;
 import static io.lumeo.ceph.Client.tags;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.commands.Command;
+import io.lumeo.commands.LocalCommands;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.WithFileSystem;
 import io.lumeo.storage.Extent;
@@ -31,6 +34,7 @@ import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -230,6 +234,20 @@ class CephPlansTest {
         .isEqualTo(new FileSystem(fields[0], null, "/mnt/db", new Usage(1000, 400)));
   }
 
+  @Test
+  void aDeviceIsNotTakenForAnotherImageOfItsName() throws StorageFailure {
+    var id = Long.toHexString(host.image("rbd/db").id);
+    host.mapped.put("db", List.of("another cluster", id));
+    assertThat(ceph.volume(db).path()).isNull();
+    host.mapped.put("db", List.of("f", "another image"));
+    assertThat(ceph.volume(db).path()).isNull();
+
+    host.mapped.put("db", List.of("f", id));
+
+    assertThat(ceph.volume(db).path()).isEqualTo("/dev/rbd0");
+    expectRefused(new Change.Rename(db, "other"), Busy.class, "/dev/rbd0");
+  }
+
   // --- one instant
 
   private Change snapshotsOf(String... images) {
@@ -259,18 +277,51 @@ class CephPlansTest {
     assertThat(ceph.system().plan(change).steps().getFirst().arguments())
         .containsSequence(Scripts.frozen("/mnt/local"));
     assertThat(ceph.apply(change).result()).isEqualTo(Outcome.Result.DONE);
+    assertThat(host.ran)
+        .filteredOn(it -> it.arguments().contains("frozen"))
+        .flatMap(it ->
+            UTF_8.decode(it.input().duplicate()).toString().replaceAll("@.*", "").lines().toList())
+        .as("clients elsewhere still quiesce")
+        .containsExactly(
+            "--skip-quiesce", "rbd/local", "--no-progress", "rbd/idle", "--no-progress", "rbd/db");
+  }
+
+  @Test
+  void theHostThawsByItselfWhenCephWaits(@TempDir Path programs) throws Exception {
+    var change = snapshotsOf(db, ceph.create(pool, "log"));
+    host.mounted.put("db", "ext4");
+    var line = new ArrayList<>(ceph.system().plan(change).steps().getFirst().arguments());
+    line.set(line.indexOf("45"), "0.01");
+    for (var program : Map.of("fsfreeze", "echo $1 >>$0.log", "rbd", "exec sleep 600").entrySet()) {
+      Files.setPosixFilePermissions(
+          Files.writeString(programs.resolve(program.getKey()), "#!/bin/sh\n" + program.getValue()),
+          PosixFilePermissions.fromString("rwx------"));
+    }
+
+    var result =
+        LocalCommands.direct()
+            .run(Command.of(line).with("PATH", programs + ":/usr/bin:/bin").reading("a\nb\n"));
+
+    assertThat(result.succeeded()).isFalse();
+    assertThat(programs.resolve("fsfreeze.log")).hasContent("--freeze\n--unfreeze");
   }
 
   @Test
   void snapshotsThatAreNotOfOneInstantAreTakenBack() throws StorageFailure {
-    var change = snapshotsOf(db, ceph.create(pool, "log"));
-    writeAfterEachSnapshot("rbd/db", "rbd/log");
+    var change = snapshotsOf(db, imageOfAnotherPool());
+    writeAfterEachSnapshot("rbd/db", "ssd/log");
 
     assertThatThrownBy(() -> ceph.apply(change))
         .isInstanceOf(Busy.class)
         .hasMessageContaining("not of one instant");
 
-    assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday", "log");
+    assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday");
+    assertThat(ceph.paths("ssd")).containsExactly("log");
+  }
+
+  private String imageOfAnotherPool() throws StorageFailure {
+    host.addPool("ssd");
+    return ceph.create(ceph.pool("ssd"), "log");
   }
 
   // --- cut plans
@@ -284,7 +335,7 @@ class CephPlansTest {
     return switch (kind) {
       case "create" -> new Change.CreateVolume(pool, "new", SIZE, tags());
       case "clone" -> new Change.CreateClone(db, "new", true, tags());
-      case "snapshots" -> snapshotsOf(db, ceph.create(pool, "log"));
+      case "snapshots" -> snapshotsOf(db, imageOfAnotherPool());
       case "trash" -> new Change.Trash(monday, DAY);
       case "protect" -> new Change.SetTags(monday, tags("a", Item.PROTECTED), tags());
       case "delete" -> new Change.Delete(db);
@@ -375,6 +426,12 @@ class CephPlansTest {
   @Test
   void aShrinkThatWasBegunIsEnded() throws StorageFailure {
     assertThat(isCut(new Change.ShrinkVolume(db, MIB), 0)).isTrue();
+    var cut = ceph.system().unfinished().getFirst();
+    assertThatThrownBy(() -> ceph.system().undo(cut, Progress.none())).isInstanceOf(Refused.class);
+    host.image("rbd/db").watched = true;
+    assertThatThrownBy(() -> ceph.system().finish(cut, Progress.none()))
+        .hasMessageContaining("is in use");
+    host.image("rbd/db").watched = false;
 
     ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none());
 
@@ -405,6 +462,29 @@ class CephPlansTest {
     assertThatThrownBy(
             () -> ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none()))
         .hasMessageContaining("was changed since");
+  }
+
+  @Test
+  void aLateUndoErasesNoHold() throws StorageFailure {
+    assertThat(isCut(new Change.SetTags(monday, tags("a", Item.PROTECTED), tags()), 1)).isTrue();
+    ceph.apply(new Change.SetTags(monday, tags(OwnTags.hold("audit")), tags()));
+
+    ceph.system().undo(ceph.system().unfinished().getFirst(), Progress.none());
+
+    assertThat(ceph.volume(monday).tags()).contains(OwnTags.hold("audit"));
+  }
+
+  @Test
+  void aCopyThatIsFinishedLateStaysAndHidesNotTheNext() throws StorageFailure {
+    var first = ceph.make(copyInto(pool, "first", null), pool);
+    // The image is hidden by the last command: after a snapshot, its key, its label and its name.
+    assertThat(isCut(new Change.CompleteCopy(first), 5)).isTrue();
+    var second = ceph.make(copyInto(pool, "second", first), first);
+
+    ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none());
+
+    assertThat(ceph.volume(second).name()).isEqualTo("second");
+    assertThat(ceph.volume(first).name()).isEqualTo("first");
   }
 
   @Test
@@ -451,6 +531,28 @@ class CephPlansTest {
   }
 
   @Test
+  void anExportGoesOnHoweverManyOtherDeltasAreAskedFor() throws StorageFailure {
+    ceph.write("rbd/db", MIB, 4096, 3);
+    var tuesday = ceph.snapshot(db, "tuesday");
+    host.populate("rbd", Exports.REMEMBERED + 1);
+    var others =
+        ceph.system().outline().volumes().stream()
+            .filter(it -> it.name().endsWith("-daily"))
+            .toList();
+
+    for (var part : ceph.system().delta(tuesday, monday).written()) {
+      try (var open = ceph.system().open(tuesday, List.of(part), false)) {
+        open.read(0, 512);
+      }
+      for (var other : others) {
+        ceph.system().delta(other.uuid(), null);
+      }
+    }
+
+    assertThat(exports()).isEqualTo(1);
+  }
+
+  @Test
   void anExportThatFailsIsNoRunOfZeroes() throws StorageFailure {
     try (var open = ceph.system().open(monday, List.of(new Extent(0, 512)), false)) {
       host.before =
@@ -471,6 +573,9 @@ class CephPlansTest {
     var second = ceph.make(copyInto(pool, "second", first), first);
 
     assertThat(ceph.contentOf(second).get(0)).isZero();
+    assertThat(host.ran)
+        .as("no object map is believed")
+        .noneMatch(it -> it.arguments().contains("--whole-object"));
   }
 
   @Test

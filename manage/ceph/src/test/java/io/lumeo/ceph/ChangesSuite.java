@@ -238,6 +238,23 @@ abstract class ChangesSuite {
   }
 
   @Test
+  void aCopyLosesWhatAShrinkOrARollbackHasTaken() throws StorageFailure {
+    var image = ceph.create(pool, "tidal");
+    ceph.write("rbd/tidal", 0, 4096, 1);
+    var early = ceph.snapshot(image, "tidal-0");
+    ceph.write("rbd/tidal", 0, 8192, 2);
+    ceph.write("rbd/tidal", 4 * MIB, (int) (8 * MIB), 2);
+    expectCopied(ceph.snapshot(image, "tidal-1"), tenant, "flood");
+
+    ceph.apply(new Change.ShrinkVolume(image, 5 * MIB));
+    ceph.apply(new Change.ExtendVolume(image, SIZE, Change.WithFileSystem.LEAVE));
+    assertThat(expectCopied(ceph.snapshot(image, "tidal-2"), tenant, "ebb").base()).isPresent();
+
+    ceph.apply(new Change.RollBack(image, early, true, null));
+    assertThat(expectCopied(ceph.snapshot(image, "tidal-3"), tenant, "dry").base()).isPresent();
+  }
+
+  @Test
   void aCloneIsCopiedWithWhatItInheritsAndWithoutWhatItDiscarded() throws StorageFailure {
     var image = ceph.create(pool, "parent");
     ceph.write("rbd/parent", 0, (int) SIZE, 1);

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.lumeo.commands.CommandResult;
 import io.lumeo.storage.Capability;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Denied;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
@@ -13,11 +16,14 @@ import io.lumeo.storage.Symptom;
 import io.lumeo.storage.Trouble;
 import io.lumeo.testing.ScriptedCommands;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -132,6 +138,82 @@ class LookingTest {
     assertThat(symptoms.getFirst().advice().getFirst().text()).endsWith("ceph osd unset noout");
     assertThat(symptoms.get(2).detail())
         .endsWith("1 × 18.2.7 reef (stable), 5 × 16.2.15 pacific (stable)");
+  }
+
+  @Test
+  void aFullPoolThatIsNotShownIsToldOf() throws StorageFailure {
+    warn("POOL_FULL", "1 pool(s) full", false);
+
+    assertThat(ceph.symptoms()).extracting(Symptom::object).containsExactly("POOL_FULL");
+  }
+
+  @Test
+  void aQuotaOfObjectsLimitsAPoolToo() throws StorageFailure {
+    host.rbd.quotaObjects = 12;
+
+    assertThat(ceph.system().usage().getFirst().data().freeBytes()).isEqualTo(8 * MIB);
+  }
+
+  @Test
+  void whatRbdWouldMisreadIsLeftOutWithAWarning() throws StorageFailure {
+    host.addPool("--conf=x");
+    host.addPool("a@b");
+    host.omaps.put("rbd/c@d", new TreeMap<>());
+
+    var seen = ceph.system().inventory();
+
+    assertThat(seen.pools()).extracting(Pool::name).containsExactly("rbd");
+    assertThat(seen.warnings())
+        .map(it -> it.replaceFirst("the images of '(.*)' are left out.*", "$1"))
+        .containsExactly("rbd/c@d", "--conf=x", "a@b");
+    assertThat(ceph.symptoms()).extracting(Symptom::detail).isEqualTo(seen.warnings());
+    assertThat(host.ran).noneMatch(it -> it.toString().matches(".*(=x|@).*"));
+  }
+
+  /// The same cluster, of which the first run of one command answers otherwise.
+  private Inventory inventoryWhere(String word, CommandResult first) throws StorageFailure {
+    var isFirst = new AtomicBoolean(true);
+    var changed =
+        ScriptedCommands.answering(
+            it -> it.arguments().contains(word) && isFirst.getAndSet(false) ? first : host.run(it));
+    host.populate("rbd", 1);
+    return Client.of(changed, Map.of(), state, InstantSource.system()).system().inventory();
+  }
+
+  private static CommandResult complaining(String stdout, String stderr) {
+    return new CommandResult(0, stdout, stderr, Duration.ZERO, false);
+  }
+
+  @Test
+  void aListingThatSkippedAnImageIsMadeAgain() throws StorageFailure {
+    var seen =
+        inventoryWhere(
+            "--long",
+            complaining("[]", "rbd: error processing image  vm0: (2) No such file or directory"));
+
+    assertThat(seen.volumes()).hasSize(2);
+    assertThat(seen.warnings()).isEmpty();
+  }
+
+  @Test
+  void sizesThatCannotBeCountedCostNoInventory() throws StorageFailure {
+    var seen = inventoryWhere("du", ScriptedCommands.failure(5, "rbd: du failed: (5) I/O error"));
+
+    assertThat(seen.volumes()).hasSize(2).allMatch(volume -> volume.data() == null);
+    assertThat(seen.warnings()).singleElement().asString().contains("is not known");
+  }
+
+  @Test
+  void anInvalidObjectMapIsToldWithItsCure() throws StorageFailure {
+    var seen =
+        inventoryWhere(
+            "du",
+            complaining("{}", "warning: fast-diff map is invalid for vm0. operation may be slow."));
+
+    assertThat(seen.warnings())
+        .singleElement()
+        .asString()
+        .endsWith("rbd object-map rebuild rbd/vm0");
   }
 
   @Test

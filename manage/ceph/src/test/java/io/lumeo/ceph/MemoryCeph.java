@@ -83,6 +83,7 @@ final class MemoryCeph implements Commands {
     boolean isErasureCoded;
     int replicas = 3;
     long quotaBytes;
+    long quotaObjects;
     long storedBytes = 1 << 20;
     String defaultDataPool = "";
   }
@@ -301,7 +302,7 @@ final class MemoryCeph implements Commands {
                       "quota_max_bytes",
                       pool.quotaBytes,
                       "quota_max_objects",
-                      0,
+                      pool.quotaObjects,
                       "flags_names",
                       String.join(",", pool.flags),
                       "application_metadata",
@@ -314,7 +315,7 @@ final class MemoryCeph implements Commands {
                       "id",
                       poolId(name),
                       "stats",
-                      Map.of("stored", pool.storedBytes, "max_avail", 1L << 32))));
+                      Map.of("stored", pool.storedBytes, "max_avail", 1L << 32, "objects", 10))));
       case "health detail" -> Map.of("checks", checks);
       case "versions" -> Map.of("overall", versions);
       case "osd pool" -> {

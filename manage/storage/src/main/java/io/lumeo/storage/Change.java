@@ -32,7 +32,8 @@ public sealed interface Change {
       SortedSet<String> tags)
       implements Change {}
 
-  /// Several snapshots of one pool at one instant: all of them, or none.
+  /// Several snapshots at one instant: all of them, or none. Most systems take only those of one
+  /// pool.
   record CreateSnapshots(List<CreateSnapshot> snapshots) implements Change {
     /// Checks that there is at least one.
     public CreateSnapshots {

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param uuid its permanent identity; names and origins may change
 /// @param name unique in its pool
-/// @param pool the uuid of the pool it draws from: a thin volume's thin pool, else the volume group
+/// @param pool the uuid of the pool it is in: a thin volume's thin pool, else the volume group; see
+///   also [#dataPool]
 /// @param path where its device is, or null when it has none now
 /// @param data what it uses: a thin volume's mapped bytes of its size, a classic snapshot's use of
 ///   its store; null when the system does not say
