@@ -17,6 +17,7 @@ import io.lumeo.storage.StorageFailure.Unreachable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -66,6 +67,17 @@ record CephClient(Commands commands, CephSettings settings) {
 
   /// A command as a person is to type it.
   String typed(String program, String... arguments) {
+    return typed(settings.identity(), program, arguments);
+  }
+
+  /// The same of one that Lumeo's own user may not run.
+  String typedByAdministrator(String program, String... arguments) {
+    var cluster = settings.identity();
+    cluster.keySet().retainAll(List.of("conf"));
+    return typed(cluster, program, arguments);
+  }
+
+  private String typed(Map<String, String> identity, String program, String... arguments) {
     var line = new ArrayList<String>();
     if (!settings.client().isEmpty()) {
       line.addAll(List.of("ssh", settings.client()));
@@ -74,7 +86,7 @@ record CephClient(Commands commands, CephSettings settings) {
       line.add("sudo");
     }
     line.add(program);
-    settings.identity().forEach((option, value) -> line.addAll(List.of("--" + option, value)));
+    identity.forEach((option, value) -> line.addAll(List.of("--" + option, value)));
     line.addAll(List.of(arguments));
     return Command.of(line).toString();
   }

@@ -3,6 +3,7 @@ package io.lumeo.ceph;
 import io.lumeo.commands.Command;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageFailure.TimedOut;
 import io.lumeo.storage.Words;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,6 +32,9 @@ final class CephReader {
       Pattern.compile("rbd: error (?:opening|processing image) +(.+?): \\(");
 
   private static final int LISTINGS = 3;
+
+  /// `ceph` waits for a manager for as long as there is none.
+  private static final Duration MANAGER = Duration.ofSeconds(20);
 
   private static final Pattern SLOW_TO_COUNT =
       Pattern.compile("fast-diff map is invalid for (.+)\\. operation may be slow");
@@ -67,7 +71,21 @@ final class CephReader {
     var df = CephClient.query(client.ceph("df"));
     var health = CephClient.query(client.ceph("health", "detail"));
     var host = client.ahead(List.of(df, health));
-    return Figures.of(host.ask(df), host.ask(health));
+    var checks = host.ask(health);
+    var figures = Figures.of(host.ask(df), checks);
+    if (checks.at("checks").at("MGR_DOWN").isThere()) {
+      return figures;
+    }
+    try {
+      var sums = CephClient.query(client.ceph("pg", "dump", "pools")).within(MANAGER);
+      var result = client.run(sums);
+      // It is refused to a user without rights on the manager.
+      return result.succeeded()
+          ? figures.with(Answer.parse("ceph", client.output(sums, result)))
+          : figures;
+    } catch (TimedOut _) {
+      return figures; // the monitors' own are right while all replicas are up
+    }
   }
 
   /// Those of the pools that are looked after.

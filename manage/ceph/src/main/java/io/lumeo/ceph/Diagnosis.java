@@ -114,6 +114,12 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
               look("pg", "dump_stuck", "inactive"),
               Advice.manual(
                   "Start the OSDs that are down; do not remove them or wipe their disks."));
+      case "PG_DEGRADED" ->
+          add(
+              Trouble.TOOL_WARNING,
+              check,
+              look("pg", "dump_stuck", "degraded"),
+              Advice.manual("Ceph makes the replicas again once every OSD is up or out."));
       case "PG_BACKFILL_FULL", "PG_RECOVERY_FULL" ->
           add(
               Trouble.REPLICAS_MISSING,
@@ -157,7 +163,6 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
 
   private static String words(Figures.Check check) {
     return Stream.concat(Stream.of(check.summary()), check.details().stream().limit(DETAILS_SHOWN))
-        .map(Words::printable)
         .collect(Collectors.joining("; "));
   }
 
@@ -167,7 +172,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
 
   @SuppressWarnings("AnnotateFormatMethod")
   private Advice run(String sentence, String... command) {
-    return Advice.manual(sentence.formatted(client.typed("ceph", command)));
+    return Advice.manual(sentence.formatted(client.typedByAdministrator("ceph", command)));
   }
 
   private void flags() {
@@ -246,11 +251,8 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
         symptoms.add(
             Trouble.SNAPSHOTS_HOLD_SPACE,
             volume,
-            "the %d snapshots of %s hold up to %s that it no longer needs"
-                .formatted(
-                    image.image().snapshots().size(),
-                    advisor.inventory().nameOf(volume),
-                    Words.bytes(held)),
+            "the snapshots of %s hold up to %s that it no longer needs"
+                .formatted(advisor.inventory().nameOf(volume), Words.bytes(held)),
             List.of(
                 Advice.look(client.typed("rbd", "du", listing.namespace().spec(image.path()))),
                 Advice.manual("Delete the oldest, or let a policy keep fewer.")));

@@ -3,13 +3,12 @@ package io.lumeo.ceph;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Usage;
-import io.lumeo.storage.Words;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// How full and how well a cluster is: `ceph df` and `ceph health detail`.
+/// How full and how well a cluster is: `ceph df`, `ceph pg dump pools` and `ceph health detail`.
 ///
 /// @param spaces by the ids of the pools
 /// @param checks those that nobody has muted
@@ -21,7 +20,10 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
   /// Of an image, unless it was made otherwise.
   private static final long OBJECT_BYTES = 4 << 20;
 
-  /// @param storedBytes what clients have written, without replicas
+  /// Of one of Ceph's sentences, which may name many daemons.
+  private static final int LONGEST_WORDS = 300;
+
+  /// @param storedBytes the sizes of its objects, without replicas, as a quota counts them
   /// @param availableBytes what they can write before the first OSD is full
   record Space(long storedBytes, long availableBytes, long objects) {}
 
@@ -44,13 +46,38 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
       var check = health.at("checks").at(code);
       var details = new ArrayList<String>();
       for (var detail : check.at("detail").each()) {
-        details.add(detail.at("message").text());
+        details.add(words(detail));
       }
       if (!check.at("muted").isTrue()) {
-        checks.add(new Check(code, check.at("summary").at("message").text(), details));
+        checks.add(new Check(code, words(check.at("summary")), details));
       }
     }
     return new Figures(spaces, checks);
+  }
+
+  private static String words(Answer sentence) throws StorageFailure {
+    var text = sentence.at("message").text().replaceAll("[^\\x20-\\x7e]", "?");
+    return text.length() <= LONGEST_WORDS ? text : text.substring(0, LONGEST_WORDS) + "…";
+  }
+
+  /// The same with the sums of `ceph pg dump pools`. `ceph df` divides by the replicas that are up,
+  /// so by its figures a pool grows whenever an OSD is down.
+  Figures with(Answer sums) throws StorageFailure {
+    var steady = new HashMap<>(spaces);
+    for (var pool : sums.at("pool_stats").each()) {
+      var sum = pool.at("stat_sum");
+      long copies = sum.at("num_object_copies").whole();
+      double up = copies <= 0 ? 1 : 1 - sum.at("num_objects_degraded").fraction() / copies;
+      long bytes = Math.max(0, sum.at("num_bytes").whole());
+      steady.computeIfPresent(
+          pool.at("poolid").whole(),
+          (_, space) ->
+              new Space(
+                  bytes,
+                  Math.round(space.availableBytes() * Math.clamp(up, 0, 1)),
+                  space.objects()));
+    }
+    return new Figures(steady, checks);
   }
 
   /// A pool is as large as its quota, or as what it holds and can still take if that is less. A
@@ -81,7 +108,7 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
     return DEGRADING.stream()
         .flatMap(code -> checks.stream().filter(check -> check.code().equals(code)))
         .findFirst()
-        .map(check -> new Health(Health.State.DEGRADED, Words.printable(check.summary())))
+        .map(check -> new Health(Health.State.DEGRADED, check.summary()))
         .orElse(Health.ok());
   }
 }

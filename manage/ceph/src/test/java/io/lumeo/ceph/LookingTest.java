@@ -88,6 +88,7 @@ class LookingTest {
         "MON_DOWN NODE_DOWN",
         "PG_AVAILABILITY DATA_UNAVAILABLE",
         "PG_BACKFILL_FULL REPLICAS_MISSING",
+        "PG_DEGRADED TOOL_WARNING",
         "PG_DAMAGED REPLICA_DAMAGED",
         "SLOW_OPS CLUSTER_SLOW",
         "MON_CLOCK_SKEW CLOCKS_DIFFER",
@@ -96,14 +97,15 @@ class LookingTest {
       })
   void aHealthCheckIsToldInCephsWordsWithACommand(String row) throws StorageFailure {
     var fields = row.split(" ", 2);
-    warn(fields[0], "so it says", false);
+    var words = "so it says at length".repeat(6);
+    warn(fields[0], words + "\033", false);
     warn("MUTED", "nobody wants to hear it", true);
 
     assertThat(ceph.symptoms())
         .singleElement()
         .satisfies(symptom -> {
           assertThat(symptom.trouble()).isEqualTo(Trouble.valueOf(fields[1]));
-          assertThat(symptom.detail()).isEqualTo("so it says; in detail");
+          assertThat(symptom.detail()).isEqualTo(words + "?; in detail");
           assertThat(symptom.advice().getFirst().text()).startsWith("ceph ");
         });
   }
@@ -145,6 +147,35 @@ class LookingTest {
     warn("POOL_FULL", "1 pool(s) full", false);
 
     assertThat(ceph.symptoms()).extracting(Symptom::object).containsExactly("POOL_FULL");
+  }
+
+  @Test
+  void aPoolDoesNotGrowWhenAnOsdIsDown() throws StorageFailure {
+    var before = ceph.system().inventory().pools().getFirst().data();
+
+    host.isOsdDown = true;
+
+    assertThat(ceph.system().inventory().pools().getFirst().data()).isEqualTo(before);
+  }
+
+  @Test
+  void noLookNeedsAManager() throws StorageFailure {
+    var denied = inventoryWhere("pg", ScriptedCommands.failure(13, "Error EACCES: access denied"));
+    assertThat(denied.pools().getFirst().data().usedBytes()).isEqualTo(MIB);
+
+    warn("MGR_DOWN", "no active mgr", true);
+    host.before = line -> assertThat(line).as("would wait").doesNotContain("pg");
+    assertThat(ceph.system().inventory().pools()).hasSize(1);
+  }
+
+  @Test
+  void whatOnlyAnAdministratorMayIsNotAdvisedToLumeosUser() throws StorageFailure {
+    host.flags.add("noout");
+    var options = Map.of("user", "lumeo", "keyring", "/k", "conf", "/c");
+
+    var symptom = Client.of(host, options, state, InstantSource.system()).symptoms().getFirst();
+
+    assertThat(symptom.advice().getFirst().text()).endsWith("ceph --conf /c osd unset noout");
   }
 
   @Test

@@ -132,7 +132,7 @@ class ManyImagesTest {
 
     var seen = open(host, state).system().outline();
 
-    assertThat(host.ran).hasSizeLessThan(12);
+    assertThat(host.ran).hasSizeLessThan(13);
     assertThat(seen.volumes())
         .filteredOn(Volume::isSnapshot)
         .allMatch(it -> it.createdAt() != null);

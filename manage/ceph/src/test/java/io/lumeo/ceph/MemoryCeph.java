@@ -117,6 +117,9 @@ final class MemoryCeph implements Commands {
   /// The name of an image that cannot be opened.
   String unreadable = "";
 
+  /// Of three, each of which has a replica of everything.
+  boolean isOsdDown;
+
   /// Sees each program before it runs.
   volatile Consumer<List<String>> before = _ -> {};
 
@@ -315,7 +318,28 @@ final class MemoryCeph implements Commands {
                       "id",
                       poolId(name),
                       "stats",
-                      Map.of("stored", pool.storedBytes, "max_avail", 1L << 32, "objects", 10))));
+                      Map.of(
+                          "stored",
+                          byReplicasUp(pool.storedBytes),
+                          "max_avail",
+                          byReplicasUp(1L << 32),
+                          "objects",
+                          10))));
+      case "pg dump" ->
+          Map.of(
+              "pool_stats",
+              eachPool((name, pool) ->
+                  Map.of(
+                      "poolid",
+                      poolId(name),
+                      "stat_sum",
+                      Map.of(
+                          "num_bytes",
+                          pool.storedBytes,
+                          "num_object_copies",
+                          30,
+                          "num_objects_degraded",
+                          isOsdDown ? 10 : 0))));
       case "health detail" -> Map.of("checks", checks);
       case "versions" -> Map.of("overall", versions);
       case "osd pool" -> {
@@ -324,6 +348,11 @@ final class MemoryCeph implements Commands {
       }
       default -> throw new AssertionError(words);
     };
+  }
+
+  /// As `ceph df` says it.
+  private long byReplicasUp(long bytes) {
+    return isOsdDown ? bytes * 3 / 2 : bytes;
   }
 
   private List<Object> eachPool(BiFunction<String, Pool, Object> row) {
