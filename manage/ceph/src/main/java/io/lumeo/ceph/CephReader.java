@@ -237,8 +237,11 @@ final class CephReader {
             images.stream().map(Image::id).toList(),
             Facts.MOST_ASKED,
             id -> {
-              var pool = map.pool(infoById(namespace, id).at("data_pool").textOr(""));
-              return Map.of(id, pool.map(OsdMap.RadosPool::id).orElse(NONE));
+              var name = infoById(namespace, id).at("data_pool").textOr("");
+              // Of a pool that is newer than the map nothing is kept.
+              return name.isEmpty()
+                  ? Map.of(id, NONE)
+                  : map.pool(name).map(pool -> Map.of(id, pool.id())).orElse(Map.of());
             });
     if (ids.size() < images.size()) {
       warnings.add(

@@ -71,6 +71,16 @@ class DataPoolsTest {
   }
 
   @Test
+  void aPoolThatIsNewerThanTheMapIsFoundLater() throws StorageFailure {
+    var pool = ceph.volume(db).pool();
+    host.addPool("newer");
+    ceph.rbd("create", "--size", SIZE + "B", "--data-pool=newer", "rbd/log");
+    ceph.system().snapshotSpace(pool);
+
+    assertThat(ceph.volume("rbd/log").dataPool()).isEqualTo(ceph.pool("newer"));
+  }
+
+  @Test
   void aNamespaceTakesTheSpaceOfItsPool() throws StorageFailure {
     ceph.rbd("namespace", "create", "rbd/tenant");
     var image = ceph.create(ceph.pool("rbd/tenant"), "vm");
