@@ -46,6 +46,7 @@ record PlantedFault(String name, String rule, List<Edit> edits) {
   /// The class whose histories are to find it.
   Class<?> history() {
     return switch (rule) {
+      case "linearizable reads" -> ReadHistory.class;
       case "restore" -> RestoreHistory.class;
       case "garbage of files", "coding", "upgrade" -> FileHistory.class;
       default -> History.class;

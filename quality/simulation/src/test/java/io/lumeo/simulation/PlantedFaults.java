@@ -75,6 +75,15 @@ final class PlantedFaults {
                   "long until = sentNanos +",
                   "long until = around.loop().nanos() +")),
           fault(
+              "linearizable reads",
+              "a follower of another leader counts as a voice",
+              new Edit("master/Confirmations", "one.code() == other.code() &&", "one.code() == other.code() ||")),
+          fault(
+              "linearizable reads",
+              "a read joins a round that began before it",
+              new Edit("master/Confirmations", "waiting = new ArrayList<>(); asking = true;", "asking = true;"),
+              new Edit("master/Confirmations", "asking = false;", "waiting = new ArrayList<>(); asking = false;")),
+          fault(
               "who is current",
               "a write is acknowledged without a replica that is not struck yet",
               new Edit(

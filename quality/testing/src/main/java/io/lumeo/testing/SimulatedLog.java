@@ -1,5 +1,6 @@
 package io.lumeo.testing;
 
+import java.util.Comparator;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
@@ -47,6 +48,7 @@ public final class SimulatedLog {
   private long term;
   private long electionNanos;
   private double faultRate;
+  private int confirmations;
 
   /// A group of these members, none of which runs yet.
   public SimulatedLog(
@@ -89,6 +91,11 @@ public final class SimulatedLog {
   /// How many commands are committed.
   public int size() {
     return committed.size();
+  }
+
+  /// How often [ReplicatedLog#confirmLeadership] was called, which costs Raft an entry.
+  public int confirmations() {
+    return confirmations;
   }
 
   /// Loses all that was committed and saved, as when every master's folder is emptied. The masters
@@ -137,10 +144,25 @@ public final class SimulatedLog {
       leader.waiting.clear();
     }
     var elected = candidates.get(random.nextInt(candidates.size()));
+    voteFor(elected);
     long newTerm = ++term;
     leader = elected;
     electionNanos = clock.nanos() + Duration.ofMillis(500).toNanos();
     elected.loop.execute(() -> elected.lead(newTerm));
+  }
+
+  /// A bare majority learns of the new term, if possible one without the old leader. The others go
+  /// on believing in that.
+  private void voteFor(Participant elected) {
+    var voters =
+        participants.values().stream()
+            .filter(it -> members.contains(it.member) && elected.reaches(it))
+            .sorted(Comparator.comparingInt(it -> it.equals(elected) ? 0 : it.equals(leader) ? 2 : 1))
+            .limit(members.size() / 2 + 1);
+    voters.forEach(voter -> {
+      voter.leading = 0;
+      voter.knownLeader = null;
+    });
   }
 
   private boolean canCommit(Participant participant) {
@@ -193,6 +215,7 @@ public final class SimulatedLog {
 
     @Override
     public CompletableFuture<Done> confirmLeadership() {
+      confirmations++;
       return submit(null).thenApply(_ -> Done.DONE);
     }
 
@@ -209,6 +232,11 @@ public final class SimulatedLog {
               .filter(node -> leading != 0 && !reaches(participants.get(node)))
               .toList();
       return new Status(member.node(), knownLeader, knownTerm, applied, known, silent);
+    }
+
+    @Override
+    public List<Member> voters() {
+      return known;
     }
 
     @Override

@@ -182,6 +182,14 @@ final class RatisLog implements Consensus.Log {
   }
 
   @Override
+  public List<Member> voters() {
+    var configuration = division.getRaftConf();
+    return configuration.getPreviousPeers().isEmpty()
+        ? Members.fromPeers(configuration.getCurrentPeers())
+        : List.of();
+  }
+
+  @Override
   public CompletableFuture<Done> reconfigure(List<Member> members) {
     var known = members();
     return loop.blocking(() -> {

@@ -88,7 +88,7 @@ final class FileService {
   }
 
   /// The bytes of a version never change, and a reader proves them. So a place that is out of date
-  /// costs it only a second try, whereas a confirmation would cost every read an entry in the log.
+  /// costs it only a second try, whereas a confirmation would cost every read another round trip.
   private CompletableFuture<FileRequest.Located> locate(long version, long position) {
     Question<FileRequest.Located> question = files -> files.locate(version, position);
     return term.state().files().version(version).isPresent() ? answer(question) : read(question);

@@ -246,14 +246,20 @@ public final class Master implements Service {
     unanswered.clear();
   }
 
+  /// How a follower refuses. Its leader knows it by these words; with others, every read would cost
+  /// an entry in the log during an upgrade.
+  static ClusterException redirection(String follower, String leaderAddress) {
+    return new ClusterException(
+        Code.NOT_LEADER,
+        "master " + follower + " does not lead now; ask " + leaderAddress,
+        leaderAddress);
+  }
+
   private ClusterException notLeader() {
     var status = log.status();
     for (var member : status.members()) {
       if (member.node().equals(status.leader())) {
-        return new ClusterException(
-            Code.NOT_LEADER,
-            "master " + status.self() + " does not lead now; ask " + member.address(),
-            member.address());
+        return redirection(status.self(), member.address());
       }
     }
     return new ClusterException(

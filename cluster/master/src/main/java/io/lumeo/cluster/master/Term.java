@@ -40,6 +40,7 @@ final class Term {
   private final Timings timings;
   private final long tenure;
   private final Proposals proposals;
+  private final Confirmations confirmations;
   private final Set<Waiter> waiters = new LinkedHashSet<>();
   private boolean ended;
 
@@ -57,6 +58,7 @@ final class Term {
     this.timings = settings.timings();
     this.tenure = tenure;
     this.proposals = new Proposals(this, settings.oldestMaster());
+    this.confirmations = new Confirmations(this);
   }
 
   void end() {
@@ -96,7 +98,7 @@ final class Term {
     return propose(command).thenApply(_ -> Done.DONE);
   }
 
-  /// Succeeds if the state holds all that any leader had committed before this call.
+  /// Succeeds if the state holds all that any leader had applied before this call.
   CompletableFuture<Done> confirm() {
     var result = new CompletableFuture<Done>();
     Runnable fail =
@@ -105,7 +107,7 @@ final class Term {
                 new ClusterException(
                     Code.NOT_LEADER, "this master cannot reach a majority of the masters"));
     var timer = after(timings.replica(), fail);
-    when(log.confirmLeadership(), result::complete, _ -> fail.run());
+    when(confirmations.add(), result::complete, _ -> fail.run());
     return Futures.andFinally(result, timer::cancel);
   }
 

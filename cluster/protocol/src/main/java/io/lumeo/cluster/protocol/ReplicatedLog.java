@@ -18,13 +18,17 @@ public interface ReplicatedLog {
   CompletableFuture<Object> propose(byte[] command);
 
   /// Succeeds if a majority confirms, after this call, that this master leads, and it has applied
-  /// all that was committed before.
+  /// all that was committed before. It costs an entry in the log.
   CompletableFuture<Done> confirmLeadership();
 
   /// The term in which this master believes to lead and has applied all of earlier terms; else 0.
   long leadingTerm();
 
   Status status();
+
+  /// The members of whom a majority must vote for the next leader, as far as this master knows.
+  /// Empty in the middle of a change of members, when it takes two majorities.
+  List<Member> voters();
 
   /// Changes the members.
   CompletableFuture<Done> reconfigure(List<Member> members);
@@ -37,7 +41,8 @@ public interface ReplicatedLog {
 
   /// The group as one master sees it.
   ///
-  /// @param leader the node that is believed to lead, or null
+  /// @param leader the node that is believed to lead, or null. It is forgotten before this master
+  ///   votes in a later term
   /// @param silent the members that the leader has not heard from lately; empty on a follower
   record Status(
       String self,

@@ -1,0 +1,107 @@
+package io.lumeo.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.testing.SeededTest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/// How a leader confirms that it leads before it answers, and what that costs.
+class LinearizableReadsTest {
+  private static final FileRequest.Head READ = new FileRequest.Head("file");
+
+  @SeededTest(seeds = 20, nightly = 2000)
+  void noMasterGivesAnOlderVersionThanWasKnownWhenItWasAsked(Random random) {
+    assertThat(new ReadHistory(random).run()).as("answers").isPositive();
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void readsWriteNothingToTheLogAlsoWhileAFollowerIsDead(Random random) throws IOException {
+    var cluster = masters(random, 3);
+    for (var follower : followers(cluster)) {
+      cluster.kill(follower);
+      cluster.run(Duration.ofSeconds(1));
+      int before = cluster.log.confirmations();
+
+      for (int read = 0; read < 10; read++) {
+        cluster.call(READ);
+      }
+
+      assertThat(cluster.log.confirmations()).isEqualTo(before);
+      cluster.start(follower);
+      cluster.run(Duration.ofSeconds(3));
+    }
+  }
+
+  @SeededTest(seeds = 1, nightly = 100)
+  void readsThatArriveDuringARoundShareTheNextWhichAsksOnlyAMajority(Random random)
+      throws IOException {
+    var cluster = masters(random, 5);
+    var asked = new ArrayList<String>();
+    cluster.intercept((from, to, request, service) -> {
+      asked.add(to);
+      return service.handle(from, request);
+    });
+
+    var reads = Stream.generate(() -> atLeader(cluster)).limit(100).toList();
+
+    for (var read : reads) {
+      cluster.await(read);
+    }
+    cluster.run(Duration.ofMillis(10));
+    assertThat(asked).hasSize(4 + 2);
+  }
+
+  /// As behind a firewall that lets only Raft through.
+  @SeededTest(seeds = 1, nightly = 100)
+  void theLogConfirmsIfTheFollowersDoNot(Random random) throws IOException {
+    var cluster = masters(random, 3);
+    cluster.intercept((from, _, request, service) ->
+        request instanceof AdminRequest.ListEnrolled
+            ? new CompletableFuture<>()
+            : service.handle(from, request));
+    int before = cluster.log.confirmations();
+
+    cluster.await(atLeader(cluster));
+
+    assertThat(cluster.log.confirmations()).isEqualTo(before + 1);
+  }
+
+  @SeededTest(seeds = 1, nightly = 100)
+  void aFollowerThatAnswersAtTheAddressesOfOthersCountsOnce(Random random) throws IOException {
+    var cluster = masters(random, 5);
+    var one = cluster.master(followers(cluster).getFirst());
+    cluster.intercept((from, _, request, _) -> one.handle(from, request));
+    int before = cluster.log.confirmations();
+
+    cluster.await(atLeader(cluster));
+
+    assertThat(cluster.log.confirmations()).isEqualTo(before + 1);
+  }
+
+  /// Masters alone, which all know their leader.
+  private static SimulatedCluster masters(Random random, int count) throws ClusterException {
+    var cluster = new SimulatedCluster(random, SimulatedCluster.Shape.SMALL.withNodes(count, 0, 0));
+    cluster.call(READ);
+    cluster.run(Duration.ofSeconds(3));
+    return cluster;
+  }
+
+  private static List<String> followers(SimulatedCluster cluster) {
+    var leader = cluster.leader();
+    return cluster.names(Peer.Role.MASTER).stream().filter(it -> !it.equals(leader)).toList();
+  }
+
+  private static CompletableFuture<? extends Record> atLeader(SimulatedCluster cluster) {
+    return cluster.master(cluster.leader()).handle(new Peer(Peer.Role.ADMIN, "admin"), READ);
+  }
+}
