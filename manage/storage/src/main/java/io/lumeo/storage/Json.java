@@ -90,41 +90,41 @@ public final class Json {
     return text.toString();
   }
 
-  /// Streams a list item by item, so only one item's tree is in memory at a time.
   private static void write(@Nullable Object value, ObjectWriteContext context, Writer to) {
     try (var out = FACTORY.createGenerator(context, to)) {
-      if (value instanceof Collection<?> items) {
-        out.writeStartArray();
-        items.forEach(item -> write(out, Records.toTree(item)));
-        out.writeEndArray();
-      } else {
-        write(out, Records.toTree(value));
-      }
+      write(out, value);
     }
   }
 
-  private static void write(JsonGenerator out, @Nullable Object tree) {
-    switch (tree) {
+  /// A tree is not copied, and of a list of records only one item's tree is in memory at a time.
+  private static void write(JsonGenerator out, @Nullable Object value) {
+    switch (value) {
       case null -> out.writeNull();
       case String string -> out.writeString(string);
       case Boolean truth -> out.writeBoolean(truth);
       case Double number -> out.writeNumber(number);
       case BigInteger number -> out.writeNumber(number);
       case Number number -> out.writeNumber(number.longValue());
-      case List<?> list -> {
+      case Collection<?> items -> {
         out.writeStartArray();
-        list.forEach(item -> write(out, item));
+        items.forEach(item -> write(out, item));
         out.writeEndArray();
       }
       case Map<?, ?> map -> {
         out.writeStartObject();
         map.forEach((name, item) -> {
-          out.writeName((String) name);
+          out.writeName(name.toString());
           write(out, item);
         });
         out.writeEndObject();
       }
-      default -> throw new IllegalArgumentException("no JSON for " + tree.getClass());
+      default -> {
+        var tree = Records.toTree(value);
+        if (value.equals(tree)) {
+          throw new IllegalArgumentException("no JSON for " + value.getClass());
+        }
+        write(out, tree);
+      }
     }
   }
 

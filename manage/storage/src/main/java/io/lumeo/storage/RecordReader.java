@@ -54,7 +54,7 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
     var arguments = new @Nullable Object[type.components().size()];
     int i = 0;
     for (var component : type.components().values()) {
-      arguments[i++] = argument(fields, component.declaration());
+      arguments[i++] = argument(fields, component.declaration(), component.label());
     }
     try {
       return type.construct(arguments);
@@ -91,7 +91,7 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
     }
   }
 
-  private @Nullable Object argument(Map<?, ?> fields, RecordComponent component)
+  private @Nullable Object argument(Map<?, ?> fields, RecordComponent component, String label)
       throws InvalidJson {
     var name = component.getName();
     var tree = fields.get(name);
@@ -105,7 +105,7 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
       }
       tree = List.of();
     }
-    return value("field '" + name + "'", tree, component.getGenericType());
+    return value(label, tree, component.getGenericType());
   }
 
   /// @param what holds the value, for messages: `field 'tags'`

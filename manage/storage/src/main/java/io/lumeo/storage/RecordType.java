@@ -27,7 +27,8 @@ record RecordType(
         }
       };
 
-  record Component(RecordComponent declaration, Method accessor) {
+  /// @param label what messages call it: `field 'tags'`
+  record Component(RecordComponent declaration, Method accessor, String label) {
     @Nullable Object of(Record item) {
       try {
         return accessor.invoke(item);
@@ -67,7 +68,8 @@ record RecordType(
     for (int i = 0; i < declared.length; i++) {
       var accessor = declared[i].getAccessor();
       accessor.setAccessible(true); // the steps of a driver are package-private
-      components.put(declared[i].getName(), new Component(declared[i], accessor));
+      var name = declared[i].getName();
+      components.put(name, new Component(declared[i], accessor, "field '" + name + "'"));
       parameters[i] = declared[i].getType();
     }
     var typeName = typeName(type);

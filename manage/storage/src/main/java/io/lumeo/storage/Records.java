@@ -46,6 +46,7 @@ public final class Records {
   public static @Nullable Object toTree(@Nullable Object value) {
     return switch (value) {
       case null -> null;
+      case String _, Number _, Boolean _ -> value;
       case Record item -> fields(item);
       case Map<?, ?> map -> {
         var tree = new LinkedHashMap<String, @Nullable Object>();

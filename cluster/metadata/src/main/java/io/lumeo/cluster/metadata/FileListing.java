@@ -1,11 +1,12 @@
 package io.lumeo.cluster.metadata;
 
+import java.util.Iterator;
+import java.util.Collections;
 import io.lumeo.cluster.protocol.FilePage;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileVersion;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,11 @@ final class FileListing {
   private String after;
   private long afterVersion;
   private long pageBytes;
+
+  /// The first current version from the path on that is looked at, and those after it.
+  private @Nullable VersionRow cursor;
+
+  private Iterator<VersionRow> ahead = Collections.emptyIterator();
 
   FileListing(FileTables tables, FileQuery query) {
     this.tables = tables;
@@ -72,7 +78,11 @@ final class FileListing {
   }
 
   private @Nullable String next(String from, boolean inclusive) {
-    var current = inclusive ? tables.current.ceilingKey(from) : tables.current.higherKey(from);
+    if (inclusive || currentAt(from) == null) {
+      ahead = tables.current.tailMap(from, inclusive).values().iterator();
+    }
+    cursor = ahead.hasNext() ? ahead.next() : null;
+    var current = cursor == null ? null : cursor.path;
     if (query.scope() == FileQuery.Scope.CURRENT) {
       return current;
     }
@@ -83,6 +93,10 @@ final class FileListing {
     return old != null && FilePaths.ORDER.compare(old, current) < 0 ? old : current;
   }
 
+  private @Nullable VersionRow currentAt(String path) {
+    return cursor != null && cursor.path.equals(path) ? cursor : null;
+  }
+
   private @Nullable String folderOf(String path) {
     var delimiter = query.delimiter();
     int at = delimiter.isEmpty() ? -1 : path.indexOf(delimiter, query.prefix().length());
@@ -91,17 +105,22 @@ final class FileListing {
 
   /// One more than fit a page.
   private List<VersionRow> rowsOf(String path) {
-    var current = Optional.ofNullable(tables.current.get(path)).stream();
-    var rows =
-        switch (query.scope()) {
-          case CURRENT -> current;
-          case TRASH -> Optional.ofNullable(tables.trashed(path)).stream();
-          case VERSIONS ->
-              Stream.concat(
-                  current, tables.history.getOrDefault(path, List.of()).reversed().stream());
-        };
     long below = path.equals(query.after()) ? query.afterVersion() : Long.MAX_VALUE;
-    return rows.filter(row -> row.id < below).limit(limit + 1L).toList();
+    return switch (query.scope()) {
+      case CURRENT -> ifBelow(below, currentAt(path));
+      case TRASH -> ifBelow(below, tables.trashed(path));
+      case VERSIONS ->
+          Stream.concat(
+                  Stream.ofNullable(currentAt(path)),
+                  tables.history.getOrDefault(path, List.of()).reversed().stream())
+              .filter(row -> row.id < below)
+              .limit(limit + 1L)
+              .toList();
+    };
+  }
+
+  private static List<VersionRow> ifBelow(long id, @Nullable VersionRow row) {
+    return row != null && row.id < id ? List.of(row) : List.of();
   }
 
   private boolean addAll(List<VersionRow> rows) {
@@ -109,7 +128,7 @@ final class FileListing {
       if (isFull()) {
         return false;
       }
-      files.add(row.view(row.equals(tables.latest(row.path))));
+      files.add(row.view(row.equals(cursor) || row.equals(tables.latest(row.path))));
       long version = query.scope() == FileQuery.Scope.VERSIONS ? row.id : 0;
       passed(row.path, version, row.path.length() + row.packed.length);
     }
