@@ -145,7 +145,7 @@ class GatewayTest {
     delayWrites(story.cluster, to -> to.equals("datanode-2") ? delay : 0);
     long generation = story.extent(0).generation();
 
-    for (int write = 0; write < 6 / delay; write++) {
+    for (int write = 0; write < 8 / delay; write++) {
       story.cluster.await(story.startWrite(write % extents, write));
     }
 

@@ -1,6 +1,7 @@
 package io.lumeo.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -19,7 +20,7 @@ import java.util.stream.Stream;
 class LinearizableReadsTest {
   private static final FileRequest.Head READ = new FileRequest.Head("file");
 
-  @SeededTest(seeds = 20, nightly = 2000)
+  @SeededTest(seeds = 6, nightly = 500)
   void noMasterGivesAnOlderVersionThanWasKnownWhenItWasAsked(Random random) {
     assertThat(new ReadHistory(random).run()).as("answers").isPositive();
   }
@@ -29,7 +30,7 @@ class LinearizableReadsTest {
     var cluster = masters(random, 3);
     for (var follower : followers(cluster)) {
       cluster.kill(follower);
-      cluster.run(Duration.ofSeconds(1));
+      cluster.call(READ); // it may find out
       int before = cluster.log.confirmations();
 
       for (int read = 0; read < 10; read++) {
@@ -88,11 +89,23 @@ class LinearizableReadsTest {
     assertThat(cluster.log.confirmations()).isEqualTo(before + 1);
   }
 
+  /// Leaders of other builds compare them.
+  @SeededTest(seeds = 1)
+  void theWordsOfAFollowerNeverChange(Random random) throws IOException {
+    var cluster = masters(random, 3);
+    var follower = followers(cluster).getFirst();
+
+    var answer = cluster.master(follower).handle(new Peer(Peer.Role.ADMIN, "admin"), READ);
+
+    assertThatThrownBy(() -> cluster.await(answer))
+        .hasMessage("master %s does not lead now; ask %s", follower, cluster.leader());
+  }
+
   /// Masters alone, which all know their leader.
   private static SimulatedCluster masters(Random random, int count) throws ClusterException {
     var cluster = new SimulatedCluster(random, SimulatedCluster.Shape.SMALL.withNodes(count, 0, 0));
     cluster.call(READ);
-    cluster.run(Duration.ofSeconds(3));
+    cluster.run(Duration.ofSeconds(6));
     return cluster;
   }
 

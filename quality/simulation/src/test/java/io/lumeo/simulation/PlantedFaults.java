@@ -77,12 +77,21 @@ final class PlantedFaults {
           fault(
               "linearizable reads",
               "a follower of another leader counts as a voice",
-              new Edit("master/Confirmations", "one.code() == other.code() &&", "one.code() == other.code() ||")),
+              new Edit(
+                  "master/Confirmations",
+                  "one.code() == other.code() &&",
+                  "one.code() == other.code() ||")),
           fault(
               "linearizable reads",
               "a read joins a round that began before it",
-              new Edit("master/Confirmations", "waiting = new ArrayList<>(); asking = true;", "asking = true;"),
-              new Edit("master/Confirmations", "asking = false;", "waiting = new ArrayList<>(); asking = false;")),
+              new Edit(
+                  "master/Confirmations",
+                  "waiting = new ArrayList<>(); asking = true;",
+                  "asking = true;"),
+              new Edit(
+                  "master/Confirmations",
+                  "asking = false;",
+                  "waiting = new ArrayList<>(); asking = false;")),
           fault(
               "who is current",
               "a write is acknowledged without a replica that is not struck yet",

@@ -3,6 +3,7 @@ package io.lumeo.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Peer;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /// One history of three or five masters alone, from a seed. One file is replaced again and again
@@ -42,6 +44,12 @@ final class ReadHistory {
     cluster = new SimulatedCluster(random, shape);
     client = new SimulatedLoop(cluster.clock, random);
     masters = cluster.names(Peer.Role.MASTER);
+    if (random.nextBoolean()) {
+      cluster.intercept((from, _, request, service) -> {
+        var reply = service.handle(from, request);
+        return from.role() == Peer.Role.MASTER ? late(reply) : reply;
+      });
+    }
   }
 
   /// The promise that the history of a seed finds broken, if any.
@@ -126,6 +134,13 @@ final class ReadHistory {
                 : cluster.send(new AdminRequest.AddMaster(member));
       }
     }
+  }
+
+  /// So that a follower's word can be overtaken by an election, and still be in time.
+  private <R> CompletableFuture<R> late(CompletableFuture<R> reply) {
+    var due = new CompletableFuture<Done>();
+    client.schedule(Duration.ofMillis(random.nextInt(50, 100)), () -> due.complete(Done.DONE));
+    return due.thenCompose(_ -> reply);
   }
 
   /// A refusal is always allowed.

@@ -1,6 +1,5 @@
 package io.lumeo.testing;
 
-import java.util.Comparator;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
@@ -13,6 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -157,7 +157,8 @@ public final class SimulatedLog {
     var voters =
         participants.values().stream()
             .filter(it -> members.contains(it.member) && elected.reaches(it))
-            .sorted(Comparator.comparingInt(it -> it.equals(elected) ? 0 : it.equals(leader) ? 2 : 1))
+            .sorted(
+                Comparator.comparingInt(it -> it.equals(elected) ? 0 : it.equals(leader) ? 2 : 1))
             .limit(members.size() / 2 + 1);
     voters.forEach(voter -> {
       voter.leading = 0;

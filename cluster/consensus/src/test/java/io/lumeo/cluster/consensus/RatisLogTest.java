@@ -49,6 +49,7 @@ class RatisLogTest {
       assertThat(group.agreed("two")).containsSubsequence("one", "two");
       assertThat(group.leader().ask(ReplicatedLog::status).members())
           .isEqualTo(group.members("a", "b", "c"));
+      assertThat(group.leader().ask(ReplicatedLog::voters)).isEqualTo(group.members("a", "b", "c"));
       assertThat(until(() -> hintOfAFollower(group))).endsWith(".example:9000");
     }
   }

@@ -21,13 +21,14 @@ final class Confirmations {
   private static final AdminRequest.ListEnrolled QUESTION = new AdminRequest.ListEnrolled(-1);
 
   private static final Duration PATIENCE = Duration.ofMillis(100);
+  private static final Duration BETWEEN_ASKING_ALL = Duration.ofSeconds(5);
 
   private final Term term;
   private final String node;
   private List<CompletableFuture<Done>> waiting = new ArrayList<>();
   private boolean asking;
 
-  /// The followers that made the majority when all were last asked. For a heartbeat, only they are.
+  /// The followers that made the majority when all were last asked. For a while, only they are.
   private List<Member> quickest = List.of();
 
   private long allAskedNanos;
@@ -91,7 +92,7 @@ final class Confirmations {
     private List<Member> followers() {
       if (quickest.isEmpty()
           || !voters.containsAll(quickest)
-          || term.hasPassed(term.timings().heartbeat(), allAskedNanos)) {
+          || term.hasPassed(BETWEEN_ASKING_ALL, allAskedNanos)) {
         allAskedNanos = term.nanos();
         return voters.stream().filter(voter -> !voter.node().equals(node)).toList();
       }
@@ -108,7 +109,8 @@ final class Confirmations {
     }
 
     /// The last voice is this master's own. No commit index is waited for: a change is told to
-    /// nobody before its leader has applied it, and one that leads has applied all of earlier terms.
+    /// nobody before its leader has applied it, and one that leads has applied all of earlier
+    /// terms.
     private void end(boolean majority) {
       ended = true;
       if (majority && term.log().leadingTerm() != 0 && term.log().voters().equals(voters)) {

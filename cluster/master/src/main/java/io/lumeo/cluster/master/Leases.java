@@ -160,8 +160,8 @@ final class Leases {
     return state.activeExtents(uuid).stream().filter(extent -> extent.phase() != Extent.Phase.LOST);
   }
 
-  /// Gives those that are renewed. To confirm that it leads costs a round trip to other
-  /// masters, which the heartbeat of an idle gateway is not worth.
+  /// Gives those that are renewed. To confirm that it leads costs a round trip to other masters,
+  /// which the heartbeat of an idle gateway is not worth.
   CompletableFuture<List<MasterRequest.Attachment>> renew(List<Lease> leases) {
     if (leases.isEmpty()) {
       return completedFuture(List.of());

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.metadata;
 
-import java.util.Iterator;
-import java.util.Collections;
 import io.lumeo.cluster.protocol.FilePage;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileVersion;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

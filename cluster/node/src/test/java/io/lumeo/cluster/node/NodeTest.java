@@ -13,6 +13,7 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.nbd.NbdClient;
 import io.lumeo.storage.Records;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -123,6 +124,31 @@ class NodeTest {
           .hasMessageContaining("is unknown");
 
       assertThat(appliedIndex(master)).isEqualTo(before);
+    }
+  }
+
+  /// On a busy machine a round may time out and cost an entry, so one read without is awaited.
+  @Test
+  @Nightly
+  void aReadNeedsAMajorityOfTheMastersButNotTheirLog() throws IOException {
+    try (var cluster = InProcessCluster.start(folder, 3, 0, 0);
+        var admin = AdminClient.open(cluster.credentials())) {
+      var masters = patiently(admin, new AdminRequest.Status(false)).masters();
+      await()
+          .atMost(Timeouts.HANG)
+          .until(() -> {
+            long before = patiently(admin, new AdminRequest.Status(false)).masters().appliedIndex();
+            return patiently(admin, new AdminRequest.Status(false)).masters().appliedIndex()
+                == before;
+          });
+
+      for (var member : masters.members()) {
+        if (!member.node().equals(masters.leader())) {
+          cluster.stop(member.node());
+        }
+      }
+
+      assertThat(patiently(admin, new AdminRequest.Status(true)).stale()).isTrue();
     }
   }
 
