@@ -3,6 +3,7 @@ import org.jspecify.annotations.NullMarked;
 /// The storage model shared by all drivers.
 @NullMarked
 module io.lumeo.storage {
+  requires io.lumeo.block;
   requires tools.jackson.core;
   requires static transitive org.jspecify;
 

@@ -87,6 +87,21 @@ public final class TrustedFolder implements Closeable {
     return open(path);
   }
 
+  /// The same for a folder that root shares with a service: each missing one is given to the owner
+  /// of the folder it is in, who could not use it otherwise.
+  public static TrustedFolder makeForOwner(Path path) throws IOException {
+    var absolute = path.toAbsolutePath();
+    var parent = absolute.getParent();
+    if (parent != null && Files.notExists(absolute, NOFOLLOW_LINKS)) {
+      try (var above = makeForOwner(parent)) {
+        var name = String.valueOf(absolute.getFileName());
+        above.makeFolder(name, "rwxrwxr-x");
+        above.giveToOwner(name);
+      }
+    }
+    return open(path);
+  }
+
   /// Opens a folder in this one that only the caller and root can write, as each of its files.
   public TrustedFolder openExclusive(String name) throws IOException {
     var found = requireOwn(name);
@@ -209,6 +224,33 @@ public final class TrustedFolder implements Closeable {
     check(name);
     return at(
         name, file -> (FileChannel) folder.newByteChannel(file, Set.of(access, NOFOLLOW_LINKS)));
+  }
+
+  /// Opens a file that is to be locked, for reading and writing. One that is missing is made, and
+  /// given to the folder's owner.
+  public FileChannel openLock(String name) throws IOException {
+    if (!has(name)) {
+      var creation = Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE, NOFOLLOW_LINKS);
+      run(name, file -> folder.newByteChannel(file, creation, mode("rw-rw-r--")).close());
+      giveToOwner(name);
+    }
+    check(name);
+    var options = Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, NOFOLLOW_LINKS);
+    return at(name, file -> (FileChannel) folder.newByteChannel(file, options));
+  }
+
+  /// Only root can.
+  private void giveToOwner(String name) throws IOException {
+    if (CALLER_AND_ROOT.getFirst().equals(CALLER_AND_ROOT.getLast())
+        && foreignOwner().isPresent()) {
+      checkEntry(name);
+      run(
+          name,
+          file ->
+              folder
+                  .getFileAttributeView(file, PosixFileAttributeView.class, NOFOLLOW_LINKS)
+                  .setOwner(owner()));
+    }
   }
 
   /// Opens an existing file as a device.

@@ -189,6 +189,24 @@ class TrustedFolderTest {
         .hasMessageContaining(message);
   }
 
+  @Test
+  void whatRootMakesInTheFolderOfAServiceBecomesItsAndFollowsNoLinkOfIt() throws IOException {
+    give(pool, OWNER);
+    try (var locks = TrustedFolder.makeForOwner(pool.resolve("locks/host"))) {
+      locks.openLock("lock").close();
+    }
+    give(Files.createSymbolicLink(pool.resolve("plans"), scratch.resolve("other")), OWNER);
+
+    try (var made = Files.walk(pool.resolve("locks"))) {
+      assertThat(made)
+          .hasSize(3)
+          .allSatisfy(one -> assertThat(Files.getAttribute(one, "unix:uid")).isEqualTo(OWNER));
+    }
+    assertThatThrownBy(() -> TrustedFolder.makeForOwner(pool.resolve("plans/host")))
+        .hasMessageContaining("is a link of user " + OWNER);
+    assertThat(scratch.resolve("other/host")).doesNotExist();
+  }
+
   private static void give(Path path, int user) throws IOException {
     Files.setAttribute(path, "unix:uid", user, LinkOption.NOFOLLOW_LINKS);
   }

@@ -1,5 +1,8 @@
 package io.lumeo.lvm;
 
+import io.lumeo.storage.StateFiles;
+import java.nio.file.attribute.BasicFileAttributeView;
+import java.nio.file.LinkOption;
 import io.lumeo.commands.Command;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.StorageFailure;
@@ -27,9 +30,9 @@ record BackupPruner(HostCommands host, DriverRules rules, Path marks, InstantSou
       if (isFresh(mark)) {
         return outcome;
       }
-      Files.createDirectories(marks);
-      Files.write(mark, new byte[0]);
-      Files.setLastModifiedTime(mark, FileTime.from(clock.instant()));
+      StateFiles.write(mark, "");
+      Files.getFileAttributeView(mark, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+          .setTimes(FileTime.from(clock.instant()), null, null);
       int removed = remove(group.name());
       return removed == 0
           ? outcome

@@ -1,5 +1,6 @@
 package io.lumeo.lvm;
 
+import io.lumeo.storage.StateFiles;
 import io.lumeo.commands.Command;
 import io.lumeo.storage.ChangeLocks;
 import io.lumeo.storage.DeferredInterrupt;
@@ -122,8 +123,7 @@ record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks) {
 
   private static void create(Path mark) throws StorageFailure {
     try {
-      Files.createDirectories(Optional.ofNullable(mark.getParent()).orElseThrow());
-      Files.writeString(mark, "");
+      StateFiles.write(mark, "");
     } catch (IOException e) {
       throw new StorageFailure.Refused(
           "the pool's metadata are not read, as %s cannot be written: %s"

@@ -1,5 +1,6 @@
 package io.lumeo.lvm;
 
+import io.lumeo.storage.StateFiles;
 import io.lumeo.storage.ChangeLocks;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.PlanId;
@@ -61,8 +62,7 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
   void mark(String name, Optional<Inactive> inactive) throws StorageFailure {
     var mark = marks.resolve(name);
     try {
-      Files.createDirectories(marks);
-      Files.writeString(mark, inactive.map(it -> it.group() + " " + it.uuid()).orElse(""));
+      StateFiles.write(mark, inactive.map(it -> it.group() + " " + it.uuid()).orElse(""));
     } catch (IOException e) {
       throw new StorageFailure.Refused(
           "no volume is opened, as %s cannot be written: %s".formatted(mark, e.getMessage()));

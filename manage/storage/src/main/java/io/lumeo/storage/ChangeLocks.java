@@ -1,5 +1,8 @@
 package io.lumeo.storage;
 
+import java.nio.channels.Channels;
+import java.util.Set;
+import io.lumeo.block.TrustedFolder;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.lumeo.storage.StorageFailure.Busy;
@@ -24,7 +27,7 @@ import java.util.stream.Stream;
 
 /// File locks that allow one writer per pool or volume group. Threads queue; another process is
 /// awaited only for a limited time. The kernel drops a lock when its process ends, so none is left
-/// behind.
+/// behind. The folder may be another user's: see [TrustedFolder].
 ///
 /// Safe for use by several threads.
 public final class ChangeLocks {
@@ -34,6 +37,12 @@ public final class ChangeLocks {
   private static final String SUFFIX = ".lock";
 
   private static final Duration BETWEEN_LOOKS = Duration.ofMillis(50);
+
+  /// The files that this process has open. The kernel drops a process's lock when that closes any
+  /// descriptor of the file, so none is opened twice.
+  private static final Set<Path> OPEN = ConcurrentHashMap.newKeySet();
+
+  private static final int LONGEST_PID = 20;
 
   private final Path folder;
   private final Duration patience;
@@ -53,7 +62,8 @@ public final class ChangeLocks {
   }
 
   /// A held lock, released by closing it.
-  public record Held(ReentrantLock queue, FileChannel channel) implements AutoCloseable {
+  public record Held(ReentrantLock queue, FileChannel channel, Path file)
+      implements AutoCloseable {
     @Override
     public void close() throws CommandFailed {
       try {
@@ -61,6 +71,7 @@ public final class ChangeLocks {
       } catch (IOException e) {
         throw new CommandFailed("a lock could not be given up: " + e.getMessage(), e);
       } finally {
+        OPEN.remove(file);
         queue.unlock();
       }
     }
@@ -77,7 +88,7 @@ public final class ChangeLocks {
     try {
       queue.lockInterruptibly();
       try {
-        return new Held(queue, awaitFile(uuid, what));
+        return awaitFile(queue, uuid, what);
       } catch (StorageFailure | InterruptedException e) {
         queue.unlock();
         throw e;
@@ -88,12 +99,12 @@ public final class ChangeLocks {
     }
   }
 
-  private FileChannel awaitFile(String uuid, String what)
+  private Held awaitFile(ReentrantLock queue, String uuid, String what)
       throws StorageFailure, InterruptedException {
     var waiting = new RetryWindow(patience, BETWEEN_LOOKS);
     while (true) {
       try {
-        return lockFile(uuid, what);
+        return lockFile(queue, uuid, what);
       } catch (Busy elsewhere) {
         if (!waiting.goesOn()) {
           if (Thread.interrupted()) {
@@ -114,7 +125,7 @@ public final class ChangeLocks {
       return Optional.empty();
     }
     try {
-      return Optional.of(new Held(queue, lockFile(uuid, what)));
+      return Optional.of(lockFile(queue, uuid, what));
     } catch (Busy elsewhere) {
       queue.unlock();
       return Optional.empty();
@@ -127,8 +138,8 @@ public final class ChangeLocks {
   /// Deletes a lock that is never needed again. The caller must hold it.
   public void forget(String uuid) throws CommandFailed {
     queues.remove(uuid);
-    try {
-      Files.deleteIfExists(file(uuid));
+    try (var trusted = TrustedFolder.makeForOwner(folder)) {
+      trusted.delete(uuid + SUFFIX);
     } catch (IOException e) {
       throw new CommandFailed("a lock could not be removed: " + e.getMessage(), e);
     }
@@ -147,64 +158,52 @@ public final class ChangeLocks {
     }
   }
 
-  private Path file(String uuid) {
-    return folder.resolve(uuid + SUFFIX);
-  }
-
-  private FileChannel lockFile(String uuid, String what) throws StorageFailure {
-    var file = file(uuid);
-    try {
-      Files.createDirectories(folder);
-      var channel =
-          FileChannel.open(
-              file,
-              StandardOpenOption.CREATE,
-              StandardOpenOption.READ,
-              StandardOpenOption.WRITE,
-              LinkOption.NOFOLLOW_LINKS);
+  private Held lockFile(ReentrantLock queue, String uuid, String what) throws StorageFailure {
+    var name = uuid + SUFFIX;
+    try (var trusted = TrustedFolder.makeForOwner(folder)) {
+      var file = folder.toRealPath().resolve(name);
+      if (!OPEN.add(file)) {
+        throw busy(what, Long.toString(ProcessHandle.current().pid()));
+      }
       try {
-        lock(channel, file, what);
-        giveToOwnerOfFolder(file);
-        return channel;
-      } catch (StorageFailure | IOException | RuntimeException e) {
-        channel.close(); // open, it would hold the lock for as long as this process lives
+        return new Held(queue, lock(trusted.openLock(name), what), file);
+      } catch (Busy | IOException | RuntimeException e) {
+        OPEN.remove(file);
         throw e;
       }
     } catch (IOException e) {
       throw new CommandFailed(
           "cannot lock %s by %s: %s; check that the state folder is there and writable"
-              .formatted(what, file, e.getMessage()),
+              .formatted(what, folder.resolve(name), e.getMessage()),
           e);
     }
   }
 
-  /// Or a server that is not root could never take a lock that root's command has made.
-  private void giveToOwnerOfFolder(Path file) throws IOException {
-    if ("root".equals(System.getProperty("user.name"))) {
-      var view =
-          Files.getFileAttributeView(file, FileOwnerAttributeView.class, LinkOption.NOFOLLOW_LINKS);
-      var owner = Files.getOwner(folder);
-      if (!view.getOwner().equals(owner)) {
-        view.setOwner(owner);
+  private static FileChannel lock(FileChannel channel, String what) throws IOException, Busy {
+    try {
+      if (!holds(channel)) {
+        var holder = Channels.newInputStream(channel).readNBytes(LONGEST_PID);
+        throw busy(what, Words.printable(new String(holder, US_ASCII).strip()));
       }
+      var pid = Long.toString(ProcessHandle.current().pid());
+      channel.truncate(0).write(ByteBuffer.wrap(pid.getBytes(US_ASCII)));
+      return channel;
+    } catch (Busy | IOException | RuntimeException e) {
+      channel.close(); // open, it would hold the lock for as long as this process lives
+      throw e;
     }
   }
 
-  private static void lock(FileChannel channel, Path file, String what) throws IOException, Busy {
-    if (!holds(channel)) {
-      throw new Busy(
-          "%s is being changed by process %s; wait until it has finished"
-              .formatted(what, Words.printable(Files.readString(file, US_ASCII).strip())));
-    }
-    channel.truncate(0);
-    channel.write(ByteBuffer.wrap(Long.toString(ProcessHandle.current().pid()).getBytes(US_ASCII)));
+  private static Busy busy(String what, String process) {
+    return new Busy(
+        "%s is being changed by process %s; wait until it has finished".formatted(what, process));
   }
 
   private static boolean holds(FileChannel channel) throws IOException {
     try {
       return channel.tryLock() != null;
     } catch (OverlappingFileLockException e) {
-      return false; // another system of this process has the same state folder
+      return false; // this process has it by another path, such as a bind mount
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
@@ -16,9 +17,9 @@ import java.nio.file.StandardCopyOption;
 public final class DurableFiles {
   private DurableFiles() {}
 
-  /// Creates or overwrites a file. To replace one atomically, write another and [#rename] it.
+  /// Creates or overwrites a file, never a link. To replace one atomically, write another and [#rename] it.
   public static void write(Path file, byte[] content) throws IOException {
-    try (var channel = FileChannel.open(file, CREATE, TRUNCATE_EXISTING, WRITE)) {
+    try (var channel = FileChannel.open(file, CREATE, TRUNCATE_EXISTING, WRITE, NOFOLLOW_LINKS)) {
       for (var rest = ByteBuffer.wrap(content); rest.hasRemaining(); ) {
         channel.write(rest);
       }

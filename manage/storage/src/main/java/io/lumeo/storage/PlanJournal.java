@@ -36,7 +36,7 @@ public final class PlanJournal<S> {
   /// Returns when the entry is on the disk.
   public void write(PlanEntry<S> entry) throws CommandFailed {
     try {
-      Files.createDirectories(ended);
+      StateFiles.makeFolder(ended);
       var file = folder.resolve(entry.id() + ENDING);
       var next = file.resolveSibling(file.getFileName() + ".new");
       DurableFiles.write(next, entry.encode());

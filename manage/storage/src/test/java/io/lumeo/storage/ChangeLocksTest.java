@@ -79,14 +79,29 @@ class ChangeLocksTest {
   }
 
   @Test
-  void aLockThatCannotBeSignedIsGivenUp() throws Exception {
+  void whoAsksInVainInThisProcessLeavesTheKernelsLock() throws Exception {
+    try (var _ = new ChangeLocks(folder).take("u", "pool p")) {
+      assertThat(new ChangeLocks(folder).takeIfFree("u", "pool p")).isEmpty();
+
+      assertThat(Files.readString(Path.of("/proc/locks")))
+          .contains(":%s ".formatted(Files.getAttribute(folder.resolve("u.lock"), "unix:ino")));
+    }
+  }
+
+  @Test
+  void noLinkInThePlaceOfAFileIsFollowed() throws Exception {
+    var precious = Files.writeString(folder.resolve("precious"), "kept");
     var locks = new ChangeLocks(folder);
-    Files.createSymbolicLink(folder.resolve("u.lock"), Path.of("/dev/full"));
+    Files.createSymbolicLink(folder.resolve("u.lock"), precious);
     for (var attempt = 0; attempt < 2; attempt++) {
       assertThatThrownBy(() -> locks.take("u", "pool p"))
           .isInstanceOf(StorageFailure.CommandFailed.class)
-          .hasMessageContaining("cannot lock pool p");
+          .hasMessageContainingAll("cannot lock pool p", "is a link");
     }
+    StateFiles.write(Files.createSymbolicLink(folder.resolve("mark"), precious), "marked");
+
+    assertThat(precious).hasContent("kept");
+    assertThat(folder.resolve("mark")).hasContent("marked");
   }
 
   @Test

@@ -54,7 +54,7 @@ class LayersTest {
               entry("block.linux", Set.of("block")),
               entry("persistentdata", Set.of("block")),
               entry("thin", Set.of("persistentdata", "block")),
-              entry("storage", Set.of()),
+              entry("storage", Set.of("block")),
               entry("commands", Set.of()),
               entry("commands.helper", Set.of("commands")),
               entry("lvm", Set.of("storage", "commands")),

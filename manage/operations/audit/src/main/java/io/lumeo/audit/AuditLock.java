@@ -1,5 +1,6 @@
 package io.lumeo.audit;
 
+import java.nio.file.LinkOption;
 import io.lumeo.storage.RetryWindow;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -56,7 +57,7 @@ final class AuditLock implements AutoCloseable {
     Files.createDirectories(file.resolveSibling(""));
     var channel =
         FileChannel.open(
-            file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+            file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
     try {
       await(channel, file);
       writeHolder(channel);
