@@ -11,7 +11,7 @@ export function deed(verb: string, t: Words): string {
 }
 
 const COLLECTIONS = new Set(
-  `audit configuration holds links nodes policies pools reports session silences snapshots systems tasks tokens trash users
+  `audit configuration holds links migrations nodes policies pools reports session silences snapshots systems tasks tokens trash users
   versions volumes`.split(/\s+/),
 );
 const UUID = /^[\da-zA-Z]{6,8}(-[\da-zA-Z]{4,6}){4,6}-?[\da-zA-Z]*$/;

@@ -23,3 +23,21 @@ test('a third kind of system shows its own word, takes a snapshot and offers no 
   expect(await page.getByRole('button', { name: /^(Roll back|Trim)$/ }).count()).toBe(0);
   await visit.end();
 });
+
+test('a volume moves to another shelf, and its page shows the new address', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'administrator');
+  const { page } = visit;
+
+  await visit.go('/volumes/rack/books');
+  await page.getByRole('button', { name: 'Move', exact: true }).click();
+  await page.getByRole('dialog').getByLabel('To the pool').selectOption({ label: 'rack:lower' });
+  await page.getByRole('dialog').getByRole('button', { name: 'Start moving' }).click();
+  await page.getByRole('heading', { name: 'Moving to rack:lower/books' }).waitFor();
+
+  await page.getByRole('button', { name: 'Finish moving' }).click();
+  await visit.confirm('Finish moving');
+  await page.getByText('rack:lower/books', { exact: true }).waitFor();
+  await page.getByRole('link', { name: 'Show the new volume' }).click();
+  await page.getByRole('link', { name: 'rack:lower', exact: true }).waitFor();
+  await visit.end();
+});

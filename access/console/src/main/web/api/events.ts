@@ -8,8 +8,8 @@ export type Connection = 'connecting' | 'live' | 'lost';
 /** What an event may have changed, beside the object that it carries. */
 const TOUCHED: Record<string, string[]> = {
   pool: ['/systems', '/overview', '/forecasts', '/series'],
-  volume: ['/systems', '/overview', '/retention'],
-  task: ['/tasks/'],
+  volume: ['/systems', '/overview', '/retention', '/migrations'],
+  task: ['/tasks/', '/tasks?'],
   alert: ['/alerts', '/silences', '/overview', '/systems'],
   audit: ['/audit'],
   system: ['/systems', '/overview', '/policies', '/growth', '/forecasts', '/series', '/retention'],

@@ -79,6 +79,28 @@ export interface Task {
   result: unknown;
 }
 
+export interface Migration {
+  id: string;
+  /** The uuid of the one that moves. */
+  volume: string;
+  to: string;
+  state: 'copying' | 'paused' | 'finishing' | 'unknown';
+  copiedUpTo: string | null;
+  toCarryBytes: number | null;
+}
+
+/** The result of a finished migration. */
+export interface MovedVolume {
+  /** The address of the new volume, for commands. */
+  volume: string;
+  /** Null for a host that is not in the configuration. */
+  system: string | null;
+  uuid: string;
+  address: string | null;
+  oldUuid: string;
+  notes: string[];
+}
+
 /** As bad as the worst alert. */
 export type Status = 'ok' | 'warning' | 'critical';
 

@@ -19,6 +19,7 @@ import { AlertsOf } from './alerts.tsx';
 import { Clone, Delete, GrowVolume, Rename, RollBack, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot } from './changes.tsx';
 import { Explained, canExplain } from './explanation.tsx';
 import { Keeping } from './keeping.tsx';
+import { MoveButton, Moving } from './migration.tsx';
 import { MakePolicy } from './policies.tsx';
 import { Recovery } from './recovery.tsx';
 import { fillOf, takenBytes } from './volumes.tsx';
@@ -74,6 +75,7 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
       {canGrow(volume) && <Opener label={t.actions.grow} dialog={(onClose) => <GrowVolume volume={volume} onClose={onClose} />} />}
       {capabilities.includes('trim') && simple('trim', t.actions.trim)}
       {!isSnapshot && isUnlocked !== null && (isUnlocked ? simple('lock', t.changes.lock) : simple('unlock', t.changes.unlock))}
+      {!isSnapshot && <MoveButton volume={volume} />}
       <Opener label={t.changes.rename} dialog={(onClose) => <Rename volume={volume} onClose={onClose} />} />
       <Opener label={t.tags} dialog={(onClose) => <SetTags volume={volume} onClose={onClose} />} />
       {capabilities.includes('trash') && (
@@ -91,6 +93,7 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
   return (
     <>
       <AlertsOf system={volume.system} subject={volume.uuid} />
+      {!volume.isSnapshot && <Moving volume={volume} />}
       {canExplain(volume) ? <Explained volume={volume} /> : <Space volume={volume} others={all.length} />}
       {family && family.children.length > 0 && (
         <Section title={t.volumes.lineage} about={t.volumes.lineageAbout}>

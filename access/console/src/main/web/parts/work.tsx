@@ -39,7 +39,7 @@ export async function work(method: Method, path: string, body: unknown, isOpen: 
 
 /** Loads everything again that a change of storage may touch. */
 export function changed(): Promise<void> {
-  return refresh('/systems', '/overview', '/alerts', '/policies', '/tasks');
+  return refresh('/systems', '/overview', '/alerts', '/policies', '/migrations', '/tasks');
 }
 
 export function Begun() {

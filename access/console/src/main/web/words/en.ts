@@ -88,6 +88,7 @@ export const en = {
     'link.create': 'Make a sign-in link',
     'message.deliver': 'Send a message',
     'migration.cancel': 'Cancel a migration',
+    'migration.create': 'Start a migration',
     'migration.finish': 'Finish a migration',
     'node.decommission': 'Decommission a node',
     'node.delete': 'Remove a node',
@@ -320,6 +321,28 @@ export const en = {
     target: 'To the pool',
     otherTargets: 'The server copies only to the hosts of its configuration. For another folder, disk or machine (HOST:), run this:',
     copyCommand: 'Copy it to a folder, a disk or another machine (HOST:)',
+  },
+
+  migration: {
+    move: 'Move',
+    start: 'Start moving',
+    startAbout: 'The volume stays in use while it is copied, and what changes is carried every 15 minutes. It moves only when you finish.',
+    name: 'Name there',
+    movesTo: (address: string): string => `Moving to ${address}`,
+    about: 'Go on using it. Finish when its writer can stop.',
+    states: { copying: 'Copying', paused: 'Paused', finishing: 'Finishing', unknown: 'A host cannot be read' },
+    copiedUpTo: 'Copied up to',
+    toCarry: 'Still to carry of the newest snapshot',
+    finish: 'Finish moving',
+    finishAbout: (address: string): string =>
+      `Stop whatever uses the volume first. The last difference is carried, and from then on the volume is ${address}. The old one stays under another name.`,
+    wait: 'Catch up, then wait up to 10 minutes until nothing uses it',
+    cancel: 'Give up moving',
+    cancelAbout: 'What was copied so far is deleted. The volume stays where it is.',
+    moved: 'This volume has moved',
+    movedAbout: 'This is the old one. Use the new address, and delete this when you need it no more.',
+    newAddress: 'New address',
+    showNew: 'Show the new volume',
   },
 
   keeping: {

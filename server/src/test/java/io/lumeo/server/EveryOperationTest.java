@@ -67,7 +67,9 @@ class EveryOperationTest {
 
   @Test
   void everyOperationAnswersAsItIsDescribed() throws Exception {
+    var migration = server.beginMigration();
     var names = server.furnish();
+    names.put("migration", migration);
     var valid = new ValidRequests(names);
     var wrong = new ArrayList<String>();
     for (var operation : inOrder(document.operations())) {
@@ -125,6 +127,10 @@ class EveryOperationTest {
       // Only a browser is sent to a provider and back.
       case "POST /api/v1/session/provider" ->
           server.ask("POST", path, "", "Origin", server.origin());
+      // Each ends one.
+      case "POST /api/v1/migrations/{migration}/cancel",
+          "POST /api/v1/migrations/{migration}/finish" ->
+          askAboutNew("migration", server::anyMigration, operation, valid, names);
       case "DELETE /api/v1/tasks/{task}" ->
           askAboutNew("task", server::beginTask, operation, valid, names);
       case "DELETE /api/v1/systems/{system}/trash/{volume}" ->

@@ -185,6 +185,32 @@ final class SmallServer implements AutoCloseable {
     }
   }
 
+  // --- migrations
+
+  /// Adds the system `rack`, and begins to move a volume between its pools. Returns the id.
+  String beginMigration() throws IOException, InterruptedException {
+    var text =
+        make("GET", "/api/v1/configuration", "")
+            .field("text")
+            .replace("\nhosts:\n", "\nhosts:\n  - {name: rack, kind: fake}\n");
+    make("PUT", "/api/v1/configuration", "{\"text\": %s}".formatted(Json.text(text)));
+    make(
+        "POST",
+        "/api/v1/systems/rack/volumes",
+        "{\"name\": \"maps\", \"pool\": \"upper\", \"sizeBytes\": 1048576}");
+    return make(
+            "POST",
+            "/api/v1/migrations",
+            "{\"system\": \"rack\", \"volume\": \"maps\", \"to\": \"rack\", \"pool\": \"lower\"}")
+        .field("id");
+  }
+
+  /// The id of one that is under way.
+  String anyMigration() throws IOException, InterruptedException {
+    var all = (List<?>) tree(make("GET", "/api/v1/migrations", "").body());
+    return String.valueOf(((Map<?, ?>) all.getFirst()).get("id"));
+  }
+
   // --- people
 
   /// Adds a user and logs in.

@@ -4,6 +4,7 @@ import static io.lumeo.server.ApiClient.object;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
+import static org.assertj.core.api.InstanceOfAssertFactories.MAP;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
@@ -13,11 +14,13 @@ import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.commands.Commands;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Extent;
+import io.lumeo.storage.Json;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.MemorySystem;
 import io.lumeo.testing.ScriptedCommands;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -164,6 +167,70 @@ class ThirdSystemTest {
 
     var moved = rack().contents().volume("lower/books").orElseThrow();
     assertThat(rack().holdsSame(moved.uuid(), rack(), old)).isTrue();
+  }
+
+  @Test
+  void aCommandFinishesWhatTheAgentOfAServerCarriesToAFolder() throws Exception {
+    serve("");
+    rack().overwrite(books(), new Extent(0, MIB));
+    assertThat(lumeo("migration start rack:books DIR/backup")).contains("the agent has");
+    eventually(() -> api.list("/migrations").getFirst().get("copiedUpTo") != null);
+    rack().overwrite(books(), new Extent(0, 2 * MIB));
+
+    assertThat(run("migration finish rack:books").output())
+        .contains("is now %s/backup:books".formatted(folder));
+
+    assertThat(api.list("/policies")).isEmpty();
+    assertThat(api.list("/systems")).extracting(one -> one.get("name")).hasSize(2);
+    assertThat(lumeo("volume show DIR/backup:books")).contains("2 MiB");
+    assertThat(rack().contents().volumes()).hasSize(2); // the old one and its last snapshot
+  }
+
+  @Test
+  void restMovesAVolumeAndRunsNoCommand() throws Exception {
+    serve("");
+    var old = books();
+    rack().overwrite(old, new Extent(0, MIB));
+    var wanted =
+        "{\"system\": \"rack\", \"volume\": \"books\", \"to\": \"%s\", \"pool\": \"lower\"%s}";
+    var lower = wanted.formatted("rack", "");
+    api.refused(404, "there is no system", "POST", "/migrations", wanted.formatted("/tmp/x", ""));
+    api.refused(400, "before", "POST", "/migrations", wanted.formatted("rack", ", \"before\": []"));
+    var path = "/migrations/" + api.ask("POST", "/migrations", lower).get("id");
+    api.refused(422, "finish or cancel that first", "POST", "/migrations", lower);
+    api.refused(422, "is a migration", "DELETE", path.replace("migrations", "policies"), "");
+    eventually(() -> api.ask("GET", path, "").get("copiedUpTo") != null);
+
+    rack().setOpen(old, true);
+    api.refused(409, "is in use", "POST", path + "/finish", "{\"command\": [\"/bin/stop\"]}");
+    var stopped = finishInTheBackground(path);
+    api.send("DELETE", stopped, "");
+    await().until(() -> !"running".equals(api.ask("GET", stopped, "").get("state")));
+    assertThat(api.ask("GET", stopped, "")).containsEntry("state", "cancelled");
+    assertThat(api.ask("GET", path, "")).containsEntry("state", "copying");
+
+    var task = finishInTheBackground(path);
+    rack().overwrite(old, new Extent(0, 2 * MIB));
+    rack().setOpen(old, false);
+    eventually(() -> !"running".equals(api.ask("GET", task, "").get("state")));
+
+    var moved = rack().contents().volume("lower/books").orElseThrow();
+    assertThat(api.ask("GET", task, "").get("result"))
+        .asInstanceOf(MAP)
+        .containsEntry("volume", "rack:lower/books")
+        .containsEntry("address", moved.attributes().address());
+    assertThat(rack().holdsSame(moved.uuid(), rack(), old)).isTrue();
+    assertThat(api.list("/policies")).isEmpty();
+    assertThat(api.list("/audit?verb=migration.finish&result=done&actor=owner")).hasSize(1);
+    assertThat(api.list("/audit?verb=hook.stop")).isEmpty();
+  }
+
+  /// Returns the path of a task that waits for the writer.
+  private String finishInTheBackground(String migration) throws Exception {
+    var finish = migration + "/finish?waitSeconds=3600";
+    var task = "/tasks/" + api.ask("POST", finish, "", "Prefer", "respond-async").get("id");
+    await().until(() -> "finishing".equals(api.ask("GET", migration, "").get("state")));
+    return task;
   }
 
   @Test
@@ -434,6 +501,16 @@ class ThirdSystemTest {
         });
   }
 
+  /// In the place of the signal that a command sends to the agent.
+  private void reload() throws InterruptedException {
+    try {
+      var text = Json.text(Files.readString(folder.resolve("lumeo.yaml")));
+      api.ask("PUT", "/configuration", "{\"text\": %s}".formatted(text));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   private ProcessEnvironment environment() {
     return new ProcessEnvironment(
         _ -> Optional.empty(),
@@ -447,7 +524,12 @@ class ThirdSystemTest {
 
           @Override
           public Commands local(boolean sudo) {
-            return ScriptedCommands.answering(_ -> ScriptedCommands.success(""));
+            return ScriptedCommands.answering(command -> {
+              if (command.program().equals("kill")) {
+                reload();
+              }
+              return ScriptedCommands.success("");
+            });
           }
 
           @Override

@@ -28,9 +28,14 @@ public class SystemOptions extends HostOptions {
   public SystemOptions() {}
 
   /// The same from the options of a command that has fewer.
-  public SystemOptions(HostOptions given) {
+  public SystemOptions(ConfigurationOptions given) {
     directory = given.directory;
     configuration = given.configuration;
+  }
+
+  /// The same with its host.
+  public SystemOptions(HostOptions given) {
+    this((ConfigurationOptions) given);
     host = given.host;
     sudo = given.sudo;
   }

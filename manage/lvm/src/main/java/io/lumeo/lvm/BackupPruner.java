@@ -1,14 +1,14 @@
 package io.lumeo.lvm;
 
-import io.lumeo.storage.StateFiles;
-import java.nio.file.attribute.BasicFileAttributeView;
-import java.nio.file.LinkOption;
 import io.lumeo.commands.Command;
 import io.lumeo.storage.Outcome;
+import io.lumeo.storage.StateFiles;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.InstantSource;

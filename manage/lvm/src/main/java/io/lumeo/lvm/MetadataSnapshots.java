@@ -1,15 +1,14 @@
 package io.lumeo.lvm;
 
-import io.lumeo.storage.StateFiles;
 import io.lumeo.commands.Command;
 import io.lumeo.storage.ChangeLocks;
 import io.lumeo.storage.DeferredInterrupt;
+import io.lumeo.storage.StateFiles;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 
 /// Reserves a thin pool's metadata snapshot, which `thin_ls` and `thin_delta` read while the pool
 /// runs.

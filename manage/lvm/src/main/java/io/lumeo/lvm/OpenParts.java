@@ -1,9 +1,9 @@
 package io.lumeo.lvm;
 
-import io.lumeo.storage.StateFiles;
 import io.lumeo.storage.ChangeLocks;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.PlanId;
+import io.lumeo.storage.StateFiles;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.VolumeParts;
 import java.io.IOException;

@@ -1,26 +1,23 @@
 package io.lumeo.storage;
 
-import java.nio.channels.Channels;
-import java.util.Set;
-import io.lumeo.block.TrustedFolder;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.lumeo.block.TrustedFolder;
 import io.lumeo.storage.StorageFailure.Busy;
 import io.lumeo.storage.StorageFailure.Cancelled;
 import io.lumeo.storage.StorageFailure.CommandFailed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileOwnerAttributeView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
@@ -62,8 +59,7 @@ public final class ChangeLocks {
   }
 
   /// A held lock, released by closing it.
-  public record Held(ReentrantLock queue, FileChannel channel, Path file)
-      implements AutoCloseable {
+  public record Held(ReentrantLock queue, FileChannel channel, Path file) implements AutoCloseable {
     @Override
     public void close() throws CommandFailed {
       try {

@@ -17,7 +17,8 @@ import java.nio.file.StandardCopyOption;
 public final class DurableFiles {
   private DurableFiles() {}
 
-  /// Creates or overwrites a file, never a link. To replace one atomically, write another and [#rename] it.
+  /// Creates or overwrites a file, never a link. To replace one atomically, write another and
+  /// [#rename] it.
   public static void write(Path file, byte[] content) throws IOException {
     try (var channel = FileChannel.open(file, CREATE, TRUNCATE_EXISTING, WRITE, NOFOLLOW_LINKS)) {
       for (var rest = ByteBuffer.wrap(content); rest.hasRemaining(); ) {

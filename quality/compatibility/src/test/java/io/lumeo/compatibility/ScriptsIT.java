@@ -145,6 +145,9 @@ class ScriptsIT {
     }
     assertThat(run(lumeo, root(), "agent", "--help").expectSuccess().stdout())
         .contains(" -Xmx768m ", " -Xmn16m ", " -XX:TieredStopAtLevel=1 ");
+    assertThat(run(lumeo, root(), "migration", "finish", "db").expectSuccess().stdout())
+        .as("it sums what is carried while the writer waits")
+        .contains(" -XX:TieredStopAtLevel=4 ");
     for (var other : List.of("list", "up", "agent")) {
       assertThat(run(lumeo, root(), "pool", other).expectSuccess().stdout())
           .as(other)

@@ -15,20 +15,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The TARGET of `lumeo snapshot copy`: a folder, a configured name, or `HOST:[POOL]`.
+/// The TARGET of `lumeo snapshot copy` and `lumeo migration start`: a folder, a configured name, or
+/// `HOST:[POOL]`.
 ///
 /// @param system the SYSTEM of its addresses
 /// @param pool empty for the only thin pool there
 record CopyDestination(String system, Optional<String> pool) {
   /// Reads it, and refuses with the commands to use what cannot hold copies as it is.
   ///
-  /// @param source the address of what is copied, quoted
-  static CopyDestination parse(String text, String source, SystemLocator locator)
+  /// @param command the command line up to the TARGET
+  static CopyDestination parse(String text, String command, SystemLocator locator)
       throws StorageFailure, IOException {
     if (text.startsWith("/dev/") && !text.startsWith("/dev/shm/")) {
       throw new StorageException.InvalidArgument(
-          "%1$s is a device, and copies go to a folder; if it is blank: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && lumeo snapshot copy %2$s /mnt/backup"
-              .formatted(Words.quoted(text), source));
+          "%1$s is a device, and copies go to a folder; if it is blank: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s /mnt/backup"
+              .formatted(Words.quoted(text), command));
     }
     int colon = text.lastIndexOf(':');
     if (colon < 0 && text.matches("\\.\\.?|\\.{0,2}/.*|.*/")) {
@@ -41,8 +42,8 @@ record CopyDestination(String system, Optional<String> pool) {
     var pool = text.substring(colon + 1);
     if (pool.matches("[/~].*|\\.\\.?(/.*)?")) {
       throw new StorageException.InvalidArgument(
-          "a folder on another machine cannot hold copies directly; name a thin pool there (%s:GROUP/POOL), or mount the folder: mkdir -p remote && sshfs %s remote && lumeo snapshot copy %s ./remote"
-              .formatted(system, Words.quoted(text), source));
+          "a folder on another machine cannot hold copies directly; name a thin pool there (%s:GROUP/POOL), or mount the folder: mkdir -p remote && sshfs %s remote && %s ./remote"
+              .formatted(system, Words.quoted(text), command));
     }
     if (system.isEmpty() || system.startsWith("-")) {
       throw new StorageException.InvalidArgument(

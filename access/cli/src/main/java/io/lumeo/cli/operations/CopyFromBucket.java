@@ -33,7 +33,8 @@ record CopyFromBucket(OperationsSession session, SystemOptions options, boolean 
       var bucket = session.bucket(store);
       var copy = bucket.contents().find(source.path());
       var locator = new SystemLocator(session.environment(), options);
-      var destination = CopyDestination.parse(target, source.quoted(), locator);
+      var destination =
+          CopyDestination.parse(target, "lumeo snapshot copy " + source.quoted(), locator);
       if (destination.needsPool()) {
         if (dryRun) {
           var what = "make a pool, and fetch " + Words.bytes(copy.manifest().dataBytes());

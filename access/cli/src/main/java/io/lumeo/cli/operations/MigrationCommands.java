@@ -1,19 +1,19 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.runs.Migration;
-import io.lumeo.agent.runs.MigrationLag;
+import io.lumeo.agent.runs.MigrationStatus;
+import io.lumeo.agent.runs.Migrator;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.configuration.Hook;
 import io.lumeo.storage.Address;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -34,13 +34,13 @@ record MigrationCommands(OperationsSession session) {
   /// Some systems take a while to notice that a client has gone.
   private static final Duration AFTER_STOP = Duration.ofMinutes(1);
 
-  private static final List<Column<Line>> COLUMNS =
+  private static final List<Column<MigrationStatus>> COLUMNS =
       List.of(
-          Column.text("MIGRATION", Line::id),
-          Column.text("FROM", Line::from),
-          Column.text("TO", Line::to),
-          Column.text("STATE", Line::state),
-          Column.text("COPIED UP TO", Line::copiedUpTo),
+          Column.text("MIGRATION", MigrationStatus::id),
+          Column.text("FROM", MigrationStatus::from),
+          Column.text("TO", MigrationStatus::to),
+          Column.text("STATE", line -> Records.word(line.state())),
+          Column.text("COPIED UP TO", MigrationStatus::copiedUpTo),
           Column.number(
               "TO CARRY",
               line -> line.toCarryBytes() == null ? null : Words.bytes(line.toCarryBytes())));
@@ -59,8 +59,8 @@ record MigrationCommands(OperationsSession session) {
               index = "1",
               paramLabel = "TARGET",
               description =
-                  "A host of the same configuration: its name, HOST:POOL if it has several pools,"
-                      + " or its folder.")
+                  "A configured host, a folder (which gets a pool if it has none), or HOST:[POOL]"
+                      + " of any host that your ssh reaches.")
           String target,
       @Option(
               names = "--as",
@@ -70,59 +70,26 @@ record MigrationCommands(OperationsSession session) {
       @Option(
               names = "--schedule",
               paramLabel = "CRON",
-              defaultValue = "*/15 * * * *",
+              defaultValue = Migrator.USUAL_SCHEDULE,
               description = "When the agent carries what has changed (default: every 15 minutes).")
           String schedule)
       throws StorageFailure, IOException, InterruptedException {
-    return new MigrationStart(new Migrations(session, options))
+    return new MigrationStart(Migrations.of(session, options, volume))
         .start(volume, target, name, schedule);
-  }
-
-  /// A migration at a glance.
-  ///
-  /// @param state `copying`, `paused`, `finishing`, or `unknown` if a host could not be read
-  /// @param copiedUpTo when the newest snapshot was taken that has arrived; null if none has
-  /// @param toCarryBytes of the newest snapshot; null if there is none
-  public record Line(
-      String id,
-      String from,
-      String to,
-      String state,
-      @Nullable Instant copiedUpTo,
-      @Nullable Long toCarryBytes) {
-
-    /// @param lag null if it is not known
-    static Line of(Migration migration, @Nullable MigrationLag lag) {
-      var source = migration.source();
-      var copies = migration.copies();
-      var from = "%s:%s/%s".formatted(source.host(), source.pool(), source.name());
-      var pool = copies.pool().map(name -> name + "/").orElse("");
-      var to = "%s:%s%s".formatted(copies.to(), pool, migration.settings().name());
-      if (lag == null) {
-        return new Line(migration.id(), from, to, "unknown", null, null);
-      }
-      var upTo = lag.copiedUpTo();
-      return new Line(
-          migration.id(),
-          from,
-          to,
-          lag.isFinishing() ? "finishing" : migration.policy().enabled() ? "copying" : "paused",
-          upTo == null ? null : upTo.truncatedTo(ChronoUnit.SECONDS),
-          lag.toCarryBytes());
-    }
   }
 
   @Command(name = "list", description = "Lists the migrations, and how far behind each copy is.")
   int list(@Mixin ConfigurationOptions options) throws IOException {
-    var configuration = session.configuration(options);
-    var lines = new ArrayList<Line>();
+    var migrations = new Migrations(session, new EditOptions(), session.file(options));
+    var configuration = migrations.file().read();
+    var lines = new ArrayList<MigrationStatus>();
     var exitCode = ExitCode.OK;
     for (var migration : Migration.allOf(configuration)) {
       try {
-        lines.add(Line.of(migration, Migrations.Sides.of(session, configuration, migration).lag()));
+        lines.add(Migrator.Sides.of(migrations, configuration, migration).status());
       } catch (StorageFailure failure) {
         session.console().warn("%s: %s".formatted(migration.id(), failure.getMessage()));
-        lines.add(Line.of(migration, null));
+        lines.add(MigrationStatus.of(migration, MigrationStatus.State.UNKNOWN));
         exitCode = ExitCode.of(failure);
       }
     }
@@ -157,7 +124,7 @@ record MigrationCommands(OperationsSession session) {
       throws StorageFailure, IOException, InterruptedException {
     var hook = Optional.ofNullable(stop).map(words -> new Hook(words, STOP_DEADLINE));
     var patience = wait != null ? wait : hook.isPresent() ? AFTER_STOP : Duration.ZERO;
-    return new MigrationEnd(new Migrations(session, options)).finish(volume, hook, patience);
+    return new MigrationEnd(Migrations.of(session, options, volume)).finish(volume, hook, patience);
   }
 
   @Command(
@@ -171,6 +138,6 @@ record MigrationCommands(OperationsSession session) {
               description = "Do it without asking.")
           boolean yes)
       throws StorageFailure, IOException, InterruptedException {
-    return new MigrationEnd(new Migrations(session, options)).cancel(volume, yes);
+    return new MigrationEnd(Migrations.of(session, options, volume)).cancel(volume, yes);
   }
 }

@@ -2,48 +2,36 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.RunContext;
 import io.lumeo.agent.runs.Migration;
-import io.lumeo.agent.runs.MigrationLag;
-import io.lumeo.agent.runs.MigrationRun;
+import io.lumeo.agent.runs.Migrator;
+import io.lumeo.agent.runs.Migrator.Sides;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.operations.LocatedSystem.Configured;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.PolicyEditor;
-import io.lumeo.configuration.SourceText;
 import io.lumeo.storage.Address;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.io.IOException;
-import java.time.Duration;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// What the commands of `lumeo migration` share: finds a migration, opens its hosts, edits its
-/// policy.
-record Migrations(OperationsSession session, EditOptions options) {
-  private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(1);
-
-  /// A migration with its two hosts.
-  record Sides(
-      Configuration configuration, Migration migration, HostSetup source, HostSetup target) {
-    static Sides of(OperationsSession session, Configuration configuration, Migration migration)
-        throws StorageFailure, IOException {
-      var hosts =
-          new ArrayList<>(
-              ConfiguredHosts.called(migration.source().host().text(), configuration.hosts()));
-      hosts.addAll(ConfiguredHosts.called(migration.copies().to(), configuration.hosts()));
-      var setups = session.open(configuration, hosts.stream().distinct().toList(), false);
-      return new Sides(configuration, migration, setups.getFirst(), setups.getLast());
-    }
-
-    MigrationLag lag() throws StorageFailure {
-      return MigrationLag.of(migration, source, target);
-    }
+/// What the commands of `lumeo migration` share: the configuration's file as the site of a
+/// [Migrator].
+record Migrations(OperationsSession session, EditOptions options, ConfigurationFile file)
+    implements Migrator.Site {
+  /// With the configuration that has the SYSTEM of an address.
+  static Migrations of(OperationsSession session, EditOptions options, Address address)
+      throws IOException {
+    return new Migrations(
+        session, options, new PolicyEditing(session, options).fileOf(address.system()));
   }
 
   PolicyEditing policies() {
@@ -55,7 +43,7 @@ record Migrations(OperationsSession session, EditOptions options) {
   }
 
   /// The migration of an address, by its id or by the name that its volume had at the start.
-  Sides find(ConfigurationFile file, Address address) throws StorageFailure, IOException {
+  Sides find(Address address) throws StorageFailure, IOException {
     var configuration = file.read();
     var host =
         address.system().isEmpty()
@@ -76,7 +64,7 @@ record Migrations(OperationsSession session, EditOptions options) {
           "several volumes of that name move; name one of the migrations: "
               + found.stream().map(Migration::id).collect(Collectors.joining(", ")));
     }
-    return Sides.of(session, configuration, found.getFirst());
+    return Sides.of(this, configuration, found.getFirst());
   }
 
   private static boolean isCalled(Migration migration, String path) {
@@ -85,57 +73,65 @@ record Migrations(OperationsSession session, EditOptions options) {
         .contains(path);
   }
 
-  /// Waits until neither the agent nor another command carries its snapshots.
-  ChangeLocks.Held lock(Sides sides) throws StorageFailure, InterruptedException {
-    session.stop().arm();
-    for (var isTold = false; !session.stop().isAsked(); isTold = true) {
-      var lock = sides.migration().lockIfFree(sides.configuration());
-      if (lock.isPresent()) {
-        return lock.get();
-      }
-      if (!isTold) {
-        session.console().warn("waiting for the copy that is under way");
-      }
-      session.environment().time().newWakeup().await(BETWEEN_LOOKS);
+  /// For what is soon done.
+  Migrator migrator() throws IOException {
+    return migrator(Progress.none());
+  }
+
+  /// Shows the progress of work, which Ctrl-C stops.
+  <T> T watched(Migrator.Work<Migrator, T> work)
+      throws StorageFailure, IOException, InterruptedException {
+    try (var progress = session.transferLine(options.output())) {
+      return work.with(migrator(progress));
     }
-    throw new StorageFailure.Cancelled("waiting was stopped; the volume has not moved");
   }
 
-  /// Opens the audit record. It must be closed before the configuration is changed.
-  LocalOperations open(Sides sides) throws IOException {
-    return LocalOperations.open(
-        session.environment(), Optional.of(sides.configuration()), options.dryRun);
+  private Migrator migrator(Progress progress) throws IOException {
+    var environment = session.environment();
+    return new Migrator(this, environment.byHand(), environment.time(), progress);
   }
 
-  /// The owner's limits judge the new volume beforehand, never halfway; what is mounted is not
-  /// renamed.
-  MigrationRun run(LocalOperations place, Sides sides) throws IOException {
-    AdmissionCheck guards =
-        (system, change) -> {
-          var host = system.name().equals(sides.source().name()) ? sides.source() : sides.target();
-          var configured = new Configured(host, Optional.of(sides.configuration()));
-          return change instanceof Change.CreateVolume || change instanceof Change.Rename
-              ? LocatedSystem.guards(session.environment(), configured).judge(system, change)
-              : new AdmissionCheck.Open();
-        };
-    return new MigrationRun(
-        sides.migration(),
-        place.on(sides.source()),
-        sides.target(),
-        place.changes().guardedBy(guards),
-        session.environment().byHand());
+  @Override
+  public PolicyEditor editor() throws IOException {
+    // A pool's first edit has written its file.
+    return PolicyEditing.editor(Files.exists(file.path()) ? file.written() : file);
   }
 
-  /// An edit of the policies.
-  @FunctionalInterface
-  interface Edit {
-    List<SourceText> of(PolicyEditor editor) throws StorageFailure;
+  @Override
+  public void edit(String verb, String policy, Migrator.Edit edit)
+      throws StorageFailure, IOException {
+    var editor = editor();
+    policies().activate(file, editor, edit.of(editor), "%s policy '%s'".formatted(verb, policy));
   }
 
-  /// Edits the files as they are now, since a copy may have taken hours.
-  void edit(ConfigurationFile file, String reason, Edit edit) throws StorageFailure, IOException {
-    var editor = PolicyEditing.editor(file);
-    policies().activate(file, editor, edit.of(editor), reason);
+  @Override
+  public HostSetup open(Configuration configuration, HostSettings host)
+      throws StorageFailure, IOException {
+    return session.open(configuration, List.of(host), false).getFirst();
+  }
+
+  @Override
+  public AdmissionCheck guards(Sides sides) {
+    return (system, change) -> {
+      var host = system.name().equals(sides.source().name()) ? sides.source() : sides.target();
+      var configured = new Configured(host, Optional.of(sides.configuration()));
+      return LocatedSystem.guards(session.environment(), configured).judge(system, change);
+    };
+  }
+
+  /// The audit record must be closed before the configuration is changed.
+  @Override
+  public <T> T within(Sides sides, Migrator.Work<RunContext, T> work)
+      throws StorageFailure, IOException, InterruptedException {
+    var configuration = Optional.of(sides.configuration());
+    try (var place = LocalOperations.open(session.environment(), configuration, options.dryRun)) {
+      return work.with(place.on(sides.source()));
+    }
+  }
+
+  @Override
+  public void waiting() {
+    session.console().warn("waiting for the run that is under way");
   }
 
   /// A command line that finds the same configuration.

@@ -74,7 +74,8 @@ final class SnapshotCopy extends SnapshotCommand {
       return toBucket(found);
     }
     var locator = new SystemLocator(session.environment(), options);
-    var destination = CopyDestination.parse(target, Words.quoted(found.name()), locator);
+    var destination =
+        CopyDestination.parse(target, "lumeo snapshot copy " + Words.quoted(found.name()), locator);
     if (destination.needsPool()) {
       if (dryRun) {
         var what = "make a pool in %s, and carry all that it holds".formatted(destination.system());

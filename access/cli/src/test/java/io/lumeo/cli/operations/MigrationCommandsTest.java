@@ -136,8 +136,37 @@ class MigrationCommandsTest {
   }
 
   @Test
+  void aVolumeMovesBetweenFoldersThatNoConfigurationNames() throws IOException {
+    Files.delete(folder.resolve("lumeo.yaml"));
+    write("old", 0, 1);
+    var start = "migration start %1$s/old:photos %1$s/new".formatted(folder);
+    assertThat(lumeo.ok(start)).contains("moves to %s/new:photos: 1 MiB".formatted(folder));
+    write("old", 1, 2);
+    assertThat(lumeo.ok(start)).contains("1 MiB carried");
+
+    assertThat(lumeo.ok("migration finish %s/old:photos".formatted(folder)))
+        .contains("is now %s/new:photos".formatted(folder));
+    assertThat(content("new")).containsExactly(1, 2, 0, 0);
+    assertThat(lumeo.ok("migration start %1$s/new:photos %1$s/old".formatted(folder)))
+        .contains("0 B carried");
+  }
+
+  @Test
+  void aHostThatOnlySshKnowsDoesNotJoinTheConfiguration() throws IOException {
+    host.pool("second", 100);
+    lumeo.ok("migration start here:mail root@far.example:vg/second --as post");
+
+    assertThat(lumeo.ok("migration list")).contains("root@far.example:vg/second/post");
+    assertThat(new ConfigurationFile(folder.resolve("lumeo.yaml")).read().hosts()).hasSize(3);
+    assertThat(lumeo.run("migration", "finish", "here:mail", "--", "/bin/stop").out())
+        .contains("is now root@far.example:vg/post");
+  }
+
+  @Test
   void whatCouldNotEndIsNotBegun() {
-    lumeo.fails(3, "add it under 'hosts:'", "migration start old:photos ./elsewhere");
+    lumeo.fails(3, "write ./elsewhere for a folder", "migration start old:photos elsewhere");
+    lumeo.ok("migration start old:photos %s/elsewhere --dry-run".formatted(folder));
+    assertThat(folder.resolve("elsewhere")).doesNotExist();
     lumeo.fails(4, "in that pool already", "migration start old:photos old");
     lumeo.fails(4, "vg/home", "migration start old:photos here --as home");
     assertThat(lumeo.run("migration", "start", "here:data", "new").err()).contains("is not thin");

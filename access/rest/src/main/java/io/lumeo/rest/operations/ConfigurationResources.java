@@ -145,19 +145,24 @@ final class ConfigurationResources implements ResourceGroup {
   /// @param verb for the history: `add`
   record Edited(String verb, String policy, List<SourceText> sources) {}
 
-  /// Activates an edit of the policies. Operators may do this, so it must not activate other edits
-  /// that an administrator left in the files.
+  /// Activates an edit of the policies.
   ///
   /// @return the id of the policy
   synchronized String edit(Call call, Edit edit) throws StorageFailure, IOException {
+    var edited = edit.of(editor());
+    apply(call, edited.sources(), "%s policy '%s'".formatted(edited.verb(), edited.policy()));
+    return edited.policy();
+  }
+
+  /// Operators may edit policies, so that must not activate other edits that an administrator left
+  /// in the files.
+  synchronized PolicyEditor editor() throws IOException {
     var sources = managed.files().read();
     if (!history().sources(latest()).equals(Optional.of(sources))) {
       throw new StorageException.Busy(
           "the configuration's files have changes that are not in force; 'lumeo config apply' first");
     }
-    var edited = edit.of(new PolicyEditor(sources, managed.configuration()));
-    apply(call, edited.sources(), "%s policy '%s'".formatted(edited.verb(), edited.policy()));
-    return edited.policy();
+    return new PolicyEditor(sources, managed.configuration());
   }
 
   /// Puts other files in force. Nothing is written if they are not right.

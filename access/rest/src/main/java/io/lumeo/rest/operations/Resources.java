@@ -35,6 +35,7 @@ public final class Resources {
         new ForecastResources(managed, version),
         policies,
         new PolicyChangeResources(managed, policies, configuration),
+        new MigrationResources(managed, systems, configuration),
         new AlertResources(managed, systems),
         new RecordResources(managed),
         configuration);

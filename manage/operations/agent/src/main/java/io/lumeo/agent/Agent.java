@@ -1,5 +1,6 @@
 package io.lumeo.agent;
 
+import io.lumeo.agent.runs.Migration;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
@@ -396,7 +397,7 @@ public final class Agent implements AutoCloseable {
 
   private LoopGroup group(HostSetup host) {
     var group = new LoopGroup();
-    var work = new HostWork(host, state, monitoring, clock, this::host, group::isStopping);
+    var work = new HostWork(host, state, monitoring, clock, this::destination, group::isStopping);
     group.work = work;
     var name = host.name();
     var poll = group.add(name, RECORD, HEARTBEAT_TIMEOUT, work::watch);
@@ -415,6 +416,21 @@ public final class Agent implements AutoCloseable {
     group.add(name, RECORD + " of upkeep", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::maintain));
     group.add(name, RECORD + " of copies", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::copy));
     return group;
+  }
+
+  /// A host that copies can go to, by name: a managed one, or a migration's own.
+  private Optional<HostSetup> destination(String name) {
+    return host(name)
+        .or(() ->
+            hostsOfMigrations(configuration())
+                .filter(own -> own.name().equals(name))
+                .findFirst()
+                .map(this::setup));
+  }
+
+  private static Stream<HostSettings> hostsOfMigrations(Configuration configuration) {
+    return Migration.allOf(configuration).stream()
+        .flatMap(migration -> migration.settings().host().stream());
   }
 
   /// A currently managed host, by name.
@@ -522,7 +538,11 @@ public final class Agent implements AutoCloseable {
             host(name).filter(host -> configuration.hosts().contains(host.settings())).isPresent());
     stop(gone.values());
     groups.keySet().removeAll(gone.keySet());
-    opened.keySet().retainAll(configuration.hosts());
+    opened
+        .keySet()
+        .retainAll(
+            Stream.concat(configuration.hosts().stream(), hostsOfMigrations(configuration))
+                .toList());
   }
 
   /// Requests shutdown, as on SIGTERM; running work finishes first.

@@ -141,6 +141,22 @@ public record HostSettings(String name, Location location) {
     }
   }
 
+  /// As they are written, but for a deadline.
+  Map<String, Object> keys() {
+    var keys = new LinkedHashMap<String, Object>();
+    keys.put("name", name);
+    keys.put("kind", location.kind());
+    keys.putAll(
+        new TreeMap<>(
+            switch (location) {
+              case LocalLvm local -> Map.of("sudo", local.sudo());
+              case RemoteLvm remote -> Map.of("ssh", remote.destination(), "sudo", remote.sudo());
+              case LumeoPool pool -> Map.of("folder", pool.folder().toString());
+              case Provided provided -> provided.options();
+            }));
+    return keys;
+  }
+
   private static Choice<HostSettings> kinds() {
     var sections = new LinkedHashMap<String, Section<? extends HostSettings>>();
     sections.put(

@@ -112,9 +112,17 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
   ///
   /// @param to the host that is to have the volume
   /// @param pool the pool there; empty for its only one
+  /// @throws StorageFailure.Refused if the volume has a migration
   public List<SourceText> addMigration(
       String id, PolicyChange wanted, MigrationSettings migration, String to, Optional<String> pool)
       throws StorageFailure {
+    for (var other : configuration.policies()) {
+      if (other.migration().filter(its -> its.volume().equals(migration.volume())).isPresent()) {
+        throw new StorageFailure.Refused(
+            "the volume has the migration %s already; finish or cancel that first"
+                .formatted(other.id()));
+      }
+    }
     var retention = new TreeMap<>(Map.of("last", 2, "daily", 0, "weekly", 0, "monthly", 0));
     var copies = new LinkedHashMap<String, Object>();
     copies.put("to", to);
@@ -125,8 +133,7 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
     policy.putAll(settings(wanted));
     policy.put("retention", retention);
     policy.put("copies", List.of(copies));
-    policy.put(
-        "migration", new TreeMap<>(Map.of("volume", migration.volume(), "name", migration.name())));
+    policy.put("migration", migration.keys());
     return append(policy);
   }
 

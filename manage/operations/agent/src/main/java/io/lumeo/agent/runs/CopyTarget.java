@@ -48,6 +48,13 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
     return pools.stream().map(inventory::nameOf).collect(Collectors.joining(", "));
   }
 
+  /// What [#on] needs to find the pool again.
+  public Optional<String> poolName() {
+    return inventory.pools().stream().filter(Pool::isThin).count() == 1
+        ? Optional.empty()
+        : Optional.of(inventory.nameOf(pool));
+  }
+
   /// As people name a volume that is in the pool: `vg0/home`.
   public String nameOf(String volume) {
     var pooled = inventory.nameOf(pool);

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/// Finishes a [Migration], whose lock the caller holds. For one use.
+/// Finishes a [Migration], whose locks the caller holds. For one use.
 ///
 /// ```text
 /// writer gone -> fence -> last snapshot, carried -> unchanged? -> clone -> name -> unchanged? -> tidy
@@ -116,9 +116,10 @@ public final class Cutover {
     }
     var time = context.state().time();
     long began = time.nanos();
-    while (isInUse()
-        && Duration.ofNanos(time.nanos() - began).compareTo(patience) < 0
-        && !progress.isCancelled()) {
+    while (isInUse() && Duration.ofNanos(time.nanos() - began).compareTo(patience) < 0) {
+      if (progress.isCancelled()) {
+        throw new StorageFailure.Cancelled("waiting was stopped; the volume has not moved");
+      }
       time.newWakeup().await(BETWEEN_LOOKS);
     }
     checkUnused();

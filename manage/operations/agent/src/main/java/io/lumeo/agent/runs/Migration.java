@@ -2,14 +2,15 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.CopySettings;
+import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.MigrationSettings;
 import io.lumeo.configuration.PolicySettings;
 import io.lumeo.configuration.Selector;
-import io.lumeo.storage.ChangeLocks;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -32,14 +33,33 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
     return configuration.policies().stream().flatMap(policy -> of(policy).stream()).toList();
   }
 
+  /// The one with this id.
+  public static Migration withId(Configuration configuration, String id) throws NotFound {
+    return allOf(configuration).stream()
+        .filter(migration -> migration.id().equals(id))
+        .findFirst()
+        .orElseThrow(
+            () -> new NotFound("no migration '%s' is under way".formatted(Words.printable(id))));
+  }
+
   /// The id of a new one. It ends with a random mark, so that nothing that an earlier migration of
   /// the volume has left counts as its own.
   public static String newId(String volume, RandomGenerator random) {
-    var stem = volume.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_-]", "");
-    return "move-%s-%06x"
-        .formatted(
-            stem.substring(0, Math.min(stem.length(), LONGEST_STEM)),
-            random.nextInt(1 << (4 * MARK_LENGTH)));
+    return "move-%s-%06x".formatted(stem(volume), random.nextInt(1 << (4 * MARK_LENGTH)));
+  }
+
+  /// A host that is not under `hosts`, with a name that only this migration has.
+  static HostSettings ownHost(String id, HostSettings host) {
+    return new HostSettings("to-%s-%s".formatted(stem(host.name()), mark(id)), host.location());
+  }
+
+  private static String stem(String name) {
+    var stem = name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_-]", "");
+    return stem.substring(0, Math.min(stem.length(), LONGEST_STEM));
+  }
+
+  private static String mark(String id) {
+    return id.substring(Math.max(0, id.length() - MARK_LENGTH));
   }
 
   public String id() {
@@ -56,11 +76,30 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
     return policy.copies().getFirst();
   }
 
-  /// Takes the lock that the agent and commands hold while they carry its snapshots.
-  ///
-  /// @return empty if somebody has it
-  public Optional<ChangeLocks.Held> lockIfFree(Configuration configuration) throws StorageFailure {
-    return new ChangeLocks(configuration.state()).takeIfFree(id(), id());
+  /// The SYSTEM of the new volume's address.
+  public String targetSystem() {
+    return settings.address().orElse(copies().to());
+  }
+
+  /// The address that the volume is to have.
+  public String destination() {
+    var pool = copies().pool().map(name -> name + "/").orElse("");
+    return "%s:%s%s".formatted(targetSystem(), pool, settings.name());
+  }
+
+  HostSettings sourceHost(Configuration configuration) throws NotFound {
+    return host(configuration, source().host().text());
+  }
+
+  HostSettings targetHost(Configuration configuration) throws NotFound {
+    return settings.host().isPresent() ? settings.host().get() : host(configuration, copies().to());
+  }
+
+  private static HostSettings host(Configuration configuration, String name) throws NotFound {
+    return configuration.hosts().stream()
+        .filter(host -> host.name().equals(name))
+        .findFirst()
+        .orElseThrow(() -> new NotFound("the configuration has no host '%s'".formatted(name)));
   }
 
   /// The volume that moves, unless it was deleted.
@@ -82,6 +121,10 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
     return volume.name().equals(fencedName(here, volume));
   }
 
+  boolean isFenced(Inventory here) {
+    return volumeIn(here).filter(volume -> isFenced(here, volume)).isPresent();
+  }
+
   /// The name of the new volume until it may be used.
   String draftName(CopyTarget there) {
     return marked(there.inventory(), there.pool().uuid(), settings.name() + "-new-");
@@ -100,7 +143,6 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
 
   /// A valid name that ends with the mark.
   String marked(Inventory inventory, String pool, String stem) {
-    var mark = id().substring(Math.max(0, id().length() - MARK_LENGTH));
-    return inventory.snapshotNames(pool).safe(stem + mark);
+    return inventory.snapshotNames(pool).safe(stem + mark(id()));
   }
 }

@@ -33,7 +33,7 @@ public record MigrationLag(
               throw new AssertionError("a proposal changes nothing: " + change);
             });
     return new MigrationLag(
-        migration.volumeIn(here).filter(volume -> migration.isFenced(here, volume)).isPresent(),
+        migration.isFenced(here),
         CopyBacklog.reached(policy, Set.of(migration.settings().volume()), here, there)
             .orElse(null),
         newest.isEmpty()

@@ -32,7 +32,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// A person's work on a [Migration]: checks it, carries snapshots as the agent would, cancels it.
-/// [Cutover] finishes it. Whoever carries or cancels holds [its lock][Migration#lockIfFree].
+/// [Cutover] finishes it. [Migrator] holds the locks meanwhile.
 ///
 /// @param context of the host that has the volume
 /// @param changes with the owner's guards
@@ -61,10 +61,7 @@ public record MigrationRun(
           "%s was renamed during its migration; call it %s again"
               .formatted(here.nameOf(volume), first));
     }
-    if (volume.pool().equals(there.pool().uuid())) {
-      throw new StorageFailure.Refused(
-          "%s is in that pool already; name another".formatted(here.nameOf(volume)));
-    }
+    checkElsewhere(here, volume, there);
     // Two pools of one group share their names, and the old volume gives up its own in time.
     // Any free name then serves to check the rest.
     var name = migration.settings().name();
@@ -77,6 +74,14 @@ public record MigrationRun(
             volume.sizeBytes(),
             tagsOfPeople(volume));
     var _ = changes.dryRun(true).change(new ChangeRequest(target.system(), author, likeIt));
+  }
+
+  static void checkElsewhere(Inventory here, Volume volume, CopyTarget there)
+      throws StorageFailure.Refused {
+    if (volume.pool().equals(there.pool().uuid())) {
+      throw new StorageFailure.Refused(
+          "%s is in that pool already; name another".formatted(here.nameOf(volume)));
+    }
   }
 
   /// Takes a snapshot, as a run of the policy does.
@@ -168,7 +173,7 @@ public record MigrationRun(
     var left = new ArrayList<>(delete(context.host(), one -> isOf(migration.id(), one)));
     left.add(
         "%s; delete the copies later: lumeo snapshot prune %s:%s"
-            .formatted(failure.getMessage(), target.name(), migration.copies().id()));
+            .formatted(failure.getMessage(), migration.targetSystem(), migration.copies().id()));
     return left;
   }
 
@@ -330,6 +335,8 @@ public record MigrationRun(
         apply(host, new Change.Delete(volume.uuid()));
       } catch (StorageFailure.Refused | StorageFailure.Busy kept) {
         left.add("%s stays on %s: %s".formatted(volume.name(), host.name(), kept.getMessage()));
+      } catch (NotFound _) {
+        // The agent has emptied the trash meanwhile.
       }
     }
     return left;

@@ -4,6 +4,7 @@ import io.lumeo.agent.Author;
 import io.lumeo.agent.Heartbeat;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
+import io.lumeo.agent.PlanRecovery;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Trouble;
@@ -50,7 +51,6 @@ public final class Replicator {
 
   private static final int ATTEMPTS_IN_A_ROW = 3;
   private static final Duration LONGEST_PAUSE = Duration.ofHours(1);
-  private static final Duration WHILE_BY_HAND = Duration.ofMinutes(1);
 
   private static final Instant NEVER = Instant.EPOCH;
 
@@ -205,14 +205,43 @@ public final class Replicator {
       return context.now().plus(attempts.pause(DESTINATION));
     }
 
-    /// A person may be carrying or finishing a migration.
+    /// A person may be carrying or finishing a migration. What a finish that was killed has left is
+    /// for the next one: it may have deleted the copies already.
     private Instant copyUnlessByHand() throws StorageFailure, IOException {
-      var migration = Migration.of(policy.settings());
-      if (migration.isEmpty()) {
+      var migration = Migration.of(policy.settings()).orElse(null);
+      if (migration == null) {
         return copyOldest(place());
       }
-      try (var lock = migration.get().lockIfFree(context.configuration()).orElse(null)) {
-        return lock == null ? context.now().plus(WHILE_BY_HAND) : copyOldest(place());
+      var name = MigrationLocks.ofCopying(migration);
+      try (var lock = MigrationLocks.take(context, migration, name).orElse(null)) {
+        if (lock == null || migration.isFenced(here)) {
+          return context.now().plus(MigrationLocks.RETRY);
+        }
+        if (migration.settings().host().isPresent()) {
+          lookAfter(place().host());
+        }
+        return copyOldest(place());
+      }
+    }
+
+    /// No loop recovers the plans of a migration's own host, or empties its trash.
+    private void lookAfter(HostSetup target) throws StorageFailure, IOException {
+      var _ = new PlanRecovery(target, context.state()).settle();
+      var seen = target.system().outline();
+      var plan =
+          RetentionRun.plan(copies, seen, Set.of(), context.now(), context.clockMoved().get());
+      for (var verdict : plan.verdicts().reversed()) {
+        if (!verdict.keep()) {
+          var copy = verdict.snapshot();
+          var intent =
+              Intent.scheduled(copies.actor(), "snapshot.purge", target.name(), copy.uuid());
+          var reason = "%s: %s".formatted(copy.name(), String.join("; ", verdict.reasons()));
+          context
+              .state()
+              .changes()
+              .attempt(
+                  target.system(), intent, new Change.Delete(copy.uuid()), reason, Progress.none());
+        }
       }
     }
 

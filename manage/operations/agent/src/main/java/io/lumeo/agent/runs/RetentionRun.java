@@ -92,11 +92,13 @@ public final class RetentionRun {
   /// @throws StorageFailure if the host cannot be looked at
   /// @throws IOException if it cannot be recorded; nothing more is deleted then
   public RunReport run(ResolvedPolicy policy) throws StorageFailure, IOException {
-    return runAfter(new RunReport(), policy);
+    try (var _ = MigrationLocks.forRunByHand(context, policy)) {
+      return runAfter(new RunReport(), policy);
+    }
   }
 
-  /// The same after the snapshots of `made`. They count in a dry run too, so that it shows what the
-  /// real run would delete.
+  /// The same for a caller that has [its turn][MigrationLocks], after the snapshots of `made`. They
+  /// count in a dry run too, so that it shows what the real run would delete.
   RunReport runAfter(RunReport made, ResolvedPolicy policy) throws StorageFailure, IOException {
     var now = context.now();
     var inventory = context.system().outline();

@@ -24,6 +24,13 @@ public record RunNow(int selected, RunReport made, RunReport deleted) {
   /// @throws IOException if it cannot be recorded
   public static RunNow run(RunContext context, ResolvedPolicy policy, Inventory inventory)
       throws StorageFailure, IOException, InterruptedException {
+    try (var _ = MigrationLocks.forRunByHand(context, policy)) {
+      return runInTurn(context, policy, inventory);
+    }
+  }
+
+  private static RunNow runInTurn(RunContext context, ResolvedPolicy policy, Inventory inventory)
+      throws StorageFailure, IOException, InterruptedException {
     var task = Task.snapshot(policy.id());
     var volumes = policy.volumes(context.name(), inventory).stream().map(Volume::uuid).toList();
     if (!context.isDry()) {

@@ -71,7 +71,7 @@ public final class SnapshotScheduler {
     var next = Instant.MAX;
     for (var policy : policies) {
       if (policy.settings().enabled()) {
-        var lookAgainAt = round(policy, inventory);
+        var lookAgainAt = roundInTurn(policy, inventory);
         next = lookAgainAt.isBefore(next) ? lookAgainAt : next;
       }
     }
@@ -135,7 +135,11 @@ public final class SnapshotScheduler {
       if (run.task().kind() == Task.Kind.SNAPSHOT) {
         var policy = policies.stream().filter(one -> one.id().equals(run.task().id())).findFirst();
         if (policy.isPresent()) {
-          resumeInterrupted(run, policy.get());
+          try (var turn = MigrationLocks.forRun(context, policy.get()).orElse(null)) {
+            if (turn != null) {
+              resumeInterrupted(run, policy.get());
+            }
+          }
         } else {
           end(run, RunRecord.Result.FAILED, "it was interrupted, and its policy is gone");
         }
@@ -167,6 +171,14 @@ public final class SnapshotScheduler {
         RunRecord.Result.FAILED,
         "it was interrupted, and is too late to be gone on with"
             + (released.contains(run) ? "" : "; a hook after it failed"));
+  }
+
+  /// A person may be finishing a migration.
+  private Instant roundInTurn(ResolvedPolicy policy, Inventory inventory)
+      throws StorageFailure, IOException, InterruptedException {
+    try (var turn = MigrationLocks.forRun(context, policy).orElse(null)) {
+      return turn == null ? context.now().plus(MigrationLocks.RETRY) : round(policy, inventory);
+    }
   }
 
   private Instant round(ResolvedPolicy policy, Inventory inventory)
@@ -229,7 +241,7 @@ public final class SnapshotScheduler {
     var began = context.now();
     retainedAt.put(policy.id(), began);
     current = null;
-    var report = new RetentionRun(context).run(policy);
+    var report = new RetentionRun(context).runAfter(new RunReport(), policy);
     if (!report.lines().isEmpty()) {
       var task = Task.retention(policy.id());
       context.history().add(task, context.name(), began, report.endedAt(context.now()));

@@ -61,6 +61,7 @@ class MigrationTest {
   private MemorySystem far;
   private String home;
   private int stopExit;
+  private int stops;
   private boolean isLastLookTaken;
 
   /// What happens before a change of either system, once so many have passed.
@@ -122,6 +123,7 @@ class MigrationTest {
   private MigrationRun run() {
     var commands =
         ScriptedCommands.answering(_ -> {
+          stops++;
           near.overwrite(home, new Extent(8 * MIB, MIB));
           near.setOpen(home, stopExit != 0);
           return stopExit == 0
@@ -202,6 +204,28 @@ class MigrationTest {
       assertMoved(finish());
     }
     assertThat(change).isGreaterThan(12);
+  }
+
+  @Test
+  void aFinishThatIsRunAgainDoesNotStopTheWriterAgain() throws Exception {
+    assertThat(isKilledAt(2)).isTrue();
+    var stop = Optional.of(new Hook(List.of("/bin/stop"), Duration.ofMinutes(1)));
+
+    assertMoved(new Cutover(run(), Progress.none()).finish(stop, Duration.ZERO));
+    assertThat(stops).isZero();
+  }
+
+  @Test
+  void anOldVolumeThatIsOnlyOpenAfterTheCommitIsNoReasonToDeleteTheNew() throws Exception {
+    for (int change = 0; !names(far).contains("home"); change++) {
+      assertThat(isKilledAt(change)).isTrue();
+    }
+    near.setOpen(home, true);
+    assertThatThrownBy(this::finish)
+        .hasMessage("vg0/home-moved-abc123 is in use; stop what uses it, and finish again");
+
+    near.setOpen(home, false);
+    assertMoved(finish());
   }
 
   @Test
@@ -289,6 +313,23 @@ class MigrationTest {
   }
 
   @Test
+  void aCommitWhoseOutcomeIsNotKnownLeavesTheFenceAndSaysSo() {
+    int commit = 0;
+    while (isKilledAt(commit + 1) && !names(far).contains("home")) {
+      commit++;
+    }
+    Event cut =
+        () -> {
+          far.unreliable(new Random(1), 1, Set.of(MemorySystem.Mishap.IS_NOT_REACHED));
+          throw new StorageFailure.Unreachable("the line is down");
+        };
+
+    assertThat(finishWith(commit, cut).orElseThrow().orElseThrow())
+        .hasMessageContaining("stays fenced");
+    assertThat(names(near)).contains("home-moved-abc123");
+  }
+
+  @Test
   void aRenamedVolumeIsStillCopiedAndNotFinished() throws StorageFailure {
     near.apply(near.plan(new Change.Rename(home, "other")), Progress.none());
     near.thinVolume("thin", "home", GIB);
@@ -323,7 +364,8 @@ class MigrationTest {
     var agent =
         new Replicator(place.on(Workplace.host(near)), _ -> Optional.of(Workplace.host(far)));
 
-    try (var _ = migration().lockIfFree(configuration).orElseThrow()) {
+    try (var locks = new MigrationLocks(configuration)) {
+      assertThat(locks.add(MigrationLocks.ofCopying(migration()))).isTrue();
       agent.round();
       assertThat(lag()).isEqualTo(new MigrationLag(false, null, 1L << 16));
     }
