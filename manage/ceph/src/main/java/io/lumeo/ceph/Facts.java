@@ -1,13 +1,14 @@
 package io.lumeo.ceph;
 
+import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toMap;
 
+import io.lumeo.storage.StateFiles;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -22,7 +23,7 @@ final class Facts {
   /// Questions in one look at a namespace; the next look goes on.
   static final int MOST_ASKED = 200;
 
-  /// Its last sign tells a whole line from one that a crash has cut.
+  /// Its last sign tells a whole line from one that was cut, or is being written.
   private static final Pattern LINE = Pattern.compile("([^=]+)=(-?\\d{1,18});");
 
   private final Path folder;
@@ -77,13 +78,12 @@ final class Facts {
   }
 
   private synchronized void store(String namespace, Map<String, Long> facts) {
-    var next = folder.resolve(namespace + "." + ProcessHandle.current().pid());
     try {
-      Files.createDirectories(folder);
-      Files.write(
-          next,
-          facts.entrySet().stream().map(it -> it.getKey() + "=" + it.getValue() + ";").toList());
-      Files.move(next, folder.resolve(namespace), StandardCopyOption.ATOMIC_MOVE);
+      StateFiles.write(
+          folder.resolve(namespace),
+          facts.entrySet().stream()
+              .map(it -> it.getKey() + "=" + it.getValue() + ";\n")
+              .collect(joining()));
     } catch (IOException _) {
       // Who may only read the state folder can still look; the next process asks Ceph again.
     }

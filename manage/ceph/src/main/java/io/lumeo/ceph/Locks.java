@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.StateFiles;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
 import java.io.IOException;
@@ -72,7 +73,7 @@ record Locks(
       var cookie = Files.exists(file) ? Files.readString(file, ISO_8859_1) : "";
       if (!cookie.matches("[0-9a-f][0-9a-f-]{35}")) {
         cookie = UUID.randomUUID().toString();
-        Files.writeString(file, cookie);
+        StateFiles.write(file, cookie);
       }
       return cookie;
     } catch (IOException e) {

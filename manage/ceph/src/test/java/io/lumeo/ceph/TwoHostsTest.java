@@ -9,6 +9,7 @@ import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Moved;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -96,6 +97,17 @@ class TwoHostsTest {
         .hasMessageContaining("is held now");
 
     assertThat(here.paths("rbd")).contains("db@monday");
+  }
+
+  @Test
+  void noCookieIsWrittenThroughALink() throws Exception {
+    var precious = Files.writeString(folder.resolve("precious"), "as it was");
+    Files.createSymbolicLink(
+        folder.resolve("here/locks/ceph/" + here.pool("rbd") + ".cookie"), precious);
+
+    here.apply(new Change.SetTags(db, tags("a"), tags()));
+
+    assertThat(precious).hasContent("as it was");
   }
 
   @Test
