@@ -1,9 +1,10 @@
 package io.lumeo.ceph;
 
+import io.lumeo.storage.Volume;
+import java.io.IOException;
 import static io.lumeo.ceph.Client.MIB;
 import static io.lumeo.ceph.Client.snapshotOf;
 import static io.lumeo.ceph.Client.tags;
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -12,7 +13,6 @@ import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.Commands;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Health;
-import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
@@ -28,7 +28,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -168,85 +167,72 @@ class RealCephIT extends ChangesSuite {
     ceph.snapshot(image, "more");
   }
 
-  /// No kernel of the tests has an RBD client. A loop device over `rbd-fuse` stands in for it, and
-  /// hears of a new size when the driver begins to wait for that.
   @Test
-  void aMountedFileSystemIsFrozenThawedAndGrown() throws Exception {
-    var image = ceph().make(new Change.CreateVolume(pool(), "mounted", 32 * MIB, tags()), pool());
-    var other = ceph().create(pool(), "beside");
-    var images = Files.createDirectory(folder.resolve("images"));
-    var mountPoint = Files.createDirectory(folder.resolve("mount point"));
-    var file = images.resolve("mounted");
-    try (var _ =
-        Tool.named("rbd-fuse")
-            .start(
-                "-f",
-                "-c",
-                rig.daemons().configuration(),
-                "-p",
-                "rbd",
-                "-r",
-                "mounted",
-                "-o",
-                "attr_timeout=0",
-                images)
-            .await(() -> Files.exists(file))) {
-      var device =
-          Tool.named("losetup").run("--find", "--show", file).expectSuccess().stdout().strip();
-      try {
-        // Growing a mounted ext4 takes a capability that containers lack.
-        Tool.named("mkfs.xfs").run("-q", "-K", "--unsupported", device).expectSuccess();
-        Tool.named("mount").run(device, mountPoint).expectSuccess();
-        var ceph = client(changing(line -> asIfMapped(line, device)), CephRig.POOL);
-        Files.writeString(mountPoint.resolve("unsynced"), "only a freeze writes this out");
+  void mountedFileSystemsGrowWithTheirImagesAndAreTrimmed() throws Exception {
+    try (var host = MappingHost.boot(rig)) {
+      var ceph = client(host, CephRig.POOL);
+      for (var kind : List.of("krbd-ext4", "krbd-xfs", "nbd-ext4")) {
+        var image = ceph.make(new Change.CreateVolume(pool(), kind, 32 * MIB, tags()), pool());
+        host.mountNew("rbd/" + kind, kind.replaceAll("-.*", ""), kind.replaceAll(".*-", ""));
 
-        ceph.apply(
-            new Change.CreateSnapshots(
-                List.of(snapshotOf(other, "beside-1"), snapshotOf(image, "mounted-1"))));
-        assertThat(Tool.named("fsfreeze").run("--unfreeze", mountPoint).exit())
-            .as("it is thawed already")
-            .isEqualTo(1);
-        assertThat(
-                US_ASCII
-                    .decode(ceph.content("rbd/mounted@mounted-1"))
-                    .toString()
-                    .contains("only a freeze"))
-            .isTrue();
+        ceph.apply(new Change.ExtendVolume(image, 96 * MIB, Change.WithFileSystem.GROW));
 
-        ceph.apply(new Change.ExtendVolume(image, 64 * MIB, Change.WithFileSystem.GROW));
-        var grown = Objects.requireNonNull(ceph.volume(image).fileSystem());
-        assertThat(Objects.requireNonNull(grown.usage()).sizeBytes()).isGreaterThan(48 * MIB);
-      } finally {
-        Tool.named("umount").run(mountPoint);
-        Tool.named("losetup").run("--detach", device);
-        Tool.named("umount").run("--lazy", images);
+        host.shell("fallocate --length 40M '%s/large'".formatted(MappingHost.mountPoint(kind)));
       }
+      var mountPoint = MappingHost.mountPoint("krbd-ext4");
+      host.shell("cd '%s'; dd if=/dev/zero of=large bs=1M count=24 conv=fsync".formatted(mountPoint));
+      var full = ceph.volume("rbd/krbd-ext4");
+      var fileSystem = Objects.requireNonNull(full.fileSystem());
+      assertThat(fileSystem.mountPoint()).isEqualTo(mountPoint);
+      assertThat(Objects.requireNonNull(fileSystem.usage()).sizeBytes()).isGreaterThan(64 * MIB);
+      assertThatThrownBy(() -> ceph.apply(new Change.ShrinkVolume(full.uuid(), MIB)))
+          .hasMessageContaining("is in use by /dev/rbd0");
+
+      host.shell("cd '%s'; rm large; sync".formatted(mountPoint));
+      ceph.apply(new Change.Trim(full.uuid()));
+
+      assertThat(usedBytes(ceph.volume(full.uuid()))).isLessThan(usedBytes(full) - 8 * MIB);
     }
   }
 
-  private static List<String> asIfMapped(List<String> line, String device) {
-    if (line.contains("grown")) {
-      return Stream.concat(
-              Stream.of("sh", "-c", "losetup --set-capacity \"$0\" && exec \"$@\"", device),
-              line.stream())
-          .toList();
+  private static long usedBytes(Volume volume) {
+    return Objects.requireNonNull(volume.data()).usedBytes();
+  }
+
+  @Test
+  void mountedImagesThatAreWrittenToAreFrozenAtOneInstantAndThawed() throws Exception {
+    try (var host = MappingHost.boot(rig)) {
+      var ceph = client(host, CephRig.POOL);
+      var first = ceph.create(pool(), "first");
+      var second = ceph.create(pool(), "second");
+      var idle = ceph.create(pool(), "idle");
+      host.mountNew("rbd/first", "krbd", "ext4");
+      host.mountNew("rbd/second", "nbd", "ext4");
+      host.startCounting("first", "second");
+
+      ceph.apply(
+          new Change.CreateSnapshots(
+              List.of(
+                  snapshotOf(idle, "idle-1"),
+                  snapshotOf(second, "second-1"),
+                  snapshotOf(first, "first-1"))));
+
+      long counted = countedInClean("rbd/second@second-1");
+      assertThat(counted).isPositive();
+      assertThat(countedInClean("rbd/first@first-1")).isBetween(counted, counted + 1);
+      host.awaitCounted("second", counted + 2);
     }
-    return line.contains("device") && !line.contains("nbd")
-        ? List.of(
-            "echo",
-            Json.text(
-                List.of(
-                    Map.of(
-                        "pool",
-                        "rbd",
-                        "namespace",
-                        "",
-                        "name",
-                        "mounted",
-                        "snap",
-                        "-",
-                        "device",
-                        device))))
-        : line;
+  }
+
+  /// How far the writer had come in a snapshot of an ext4, which must have been frozen.
+  private long countedInClean(String spec) throws IOException {
+    var file = folder.resolve("exported");
+    Files.deleteIfExists(file);
+    rig.rbd("export", "--no-progress", spec, file);
+    assertThat(Tool.named("dumpe2fs").run("-h", file).expectSuccess().stdout())
+        .contains("has_journal")
+        .doesNotContain("needs_recovery");
+    Tool.named("e2fsck").run("-fn", file).expectSuccess();
+    return Tool.named("debugfs").run("-R", "cat count", file).stdout().lines().count();
   }
 }

@@ -151,11 +151,15 @@ public final class CephRig implements AutoCloseable {
 
   /// This host, with the programs of this Ceph.
   public Commands commands() {
-    var local = LocalCommands.direct();
+    return commands(LocalCommands.direct());
+  }
+
+  /// The same of another host that sees this one's files.
+  public Commands commands(Commands host) {
     return new Commands() {
       @Override
       public String host() {
-        return local.host();
+        return host.host();
       }
 
       @Override
@@ -165,7 +169,7 @@ public final class CephRig implements AutoCloseable {
             .filter(i -> Set.of("rbd", "rados", "ceph").contains(line.get(i)))
             .findFirst()
             .ifPresent(program -> line.addAll(program, launcher));
-        return local.run(
+        return host.run(
             new Command(
                 line,
                 command.deadline(),

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The guest's root is the host's file system, so it runs the host's own programs; `/run`, `/mnt`,
 /// `/dev`, `/proc` and `/sys` are its own, the first two empty and in memory. It has root's rights,
-/// no network and no udev. LVM registers nothing with dmeventd before [#letDmeventdWatch].
+/// no udev, and a network only by [#bootConnected]. LVM registers nothing with dmeventd before [#letDmeventdWatch].
 ///
 /// Whoever manages a host does so through [#commands], as on any other.
 ///
@@ -89,6 +90,18 @@ public final class KernelRig implements AutoCloseable {
           "security/keys/encrypted-keys/encrypted-keys",
           "drivers/md/dm-crypt");
 
+  private static final List<String> RBD_MODULES =
+      List.of(
+          "crypto/crypto_skcipher",
+          "crypto/aead",
+          "crypto/ecb",
+          "crypto/cbc",
+          "lib/crypto/libgf128hash",
+          "crypto/gcm",
+          "crypto/krb5/krb5",
+          "net/ceph/libceph",
+          "drivers/block/rbd");
+
   /// Preloaded into every program of the guest: `quality/rig/ahead.c` says why.
   static final Path AHEAD = ThinTools.folder().resolve("ahead.so");
 
@@ -114,21 +127,51 @@ public final class KernelRig implements AutoCloseable {
   /// Boots a kernel with `disks` as its [#disk]s; the files must exist, and nobody else may write
   /// to them until it is closed.
   public static KernelRig boot(List<Path> disks) {
-    return boot(kernelFolder("kernel"), disks);
+    return boot(kernelFolder("kernel"), disks, List.of());
   }
 
   /// The same with the kernel of Debian 12, which does some things otherwise, and its programs at a
   /// third of the speed.
   public static KernelRig bootDebian12(List<Path> disks) {
-    return boot(kernelFolder("kernel-debian12"), disks);
+    return boot(kernelFolder("kernel-debian12"), disks, List.of());
   }
 
-  private static KernelRig boot(Path kernelFolder, List<Path> disks) {
+  /// Boots one without disks and with a network, in which `127.0.0.1` is this host. That takes
+  /// root's rights; the link here goes with the guest.
+  public static KernelRig bootConnected() {
+    int number = new SecureRandom().nextInt(1 << 16);
+    var link = "lumeo" + number;
+    var address = "198.18.%d.%d".formatted(number >> 8, number & 0xff); // set aside by RFC 2544
+    // IPv6 would speak before this end is up, and the guest's driver gives up at its first error.
+    var options = List.of("vec0:transport=tap,gro=1,ifname=" + link, "ipv6.disable=1");
+    var rig = boot(kernelFolder("kernel"), List.of(), options);
+    try {
+      rig.shell(
+              "ip address add %s/32 dev vec0\n%s".formatted(address, routing("vec0", "127.0.0.1")))
+          .expectSuccess();
+      Tool.named("sh").run("-ec", routing(link, address)).expectSuccess();
+      return rig;
+    } catch (AssertionError e) {
+      rig.close();
+      throw e;
+    }
+  }
+
+  private static String routing(String link, String otherEnd) {
+    return """
+    %1$s link set %2$s up
+    echo 1 >/proc/sys/net/ipv4/conf/%2$s/route_localnet
+    %1$s route add %3$s dev %2$s
+    """
+        .formatted(Tool.find("ip"), link, otherEnd);
+  }
+
+  private static KernelRig boot(Path kernelFolder, List<Path> disks, List<String> options) {
     try {
       var folder = Files.createTempDirectory("lumeo-kernel-").toRealPath();
       writeInit(kernelFolder, folder.resolve("init"));
       var builder =
-          new ProcessBuilder(commandLine(folder, disks))
+          new ProcessBuilder(commandLine(folder, disks, options))
               .directory(kernelFolder.toFile())
               .redirectError(folder.resolve("kernel.log").toFile());
       var rig = new KernelRig(kernelFolder, folder, CpuAffinity.startPinned(builder));
@@ -178,6 +221,11 @@ public final class KernelRig implements AutoCloseable {
   public void loadDrivers(String... names) {
     shell(loads(kernelFolder, Stream.of(names).map(name -> "kernel/drivers/" + name)))
         .expectSuccess();
+  }
+
+  /// Loads the kernel's client of Ceph's images.
+  public void loadRbd() {
+    shell(loads(kernelFolder, RBD_MODULES.stream().map(name -> "kernel/" + name))).expectSuccess();
   }
 
   /// Loads the driver of loop devices.
@@ -279,7 +327,7 @@ public final class KernelRig implements AutoCloseable {
     return folder;
   }
 
-  private static List<String> commandLine(Path folder, List<Path> disks) throws IOException {
+  private static List<String> commandLine(Path folder, List<Path> disks, List<String> options) throws IOException {
     Tool.find("busybox");
     var line =
         new ArrayList<>(
@@ -307,6 +355,7 @@ public final class KernelRig implements AutoCloseable {
     for (int i = 0; i < disks.size(); i++) {
       line.add("ubd" + letter(i) + "=" + disks.get(i).toRealPath());
     }
+    line.addAll(options);
     return line;
   }
 
