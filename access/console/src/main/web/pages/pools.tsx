@@ -54,10 +54,12 @@ export function Pools({ system }: { system?: string }) {
     },
     { key: 'size', title: t.size, show: (each) => bytes(each.sizeBytes), by: (each) => each.sizeBytes, isNumber: true, isExtra: true },
   ];
+  const hasMetadata = pools.data?.some((each) => each.metadataSizeBytes !== null);
+  const shown = columns.filter(({ key }) => key !== 'metadata' || hasMetadata);
   const pageOf = (each: Located<Pool>): string => to('pools', each.system, each.uuid);
   return (
     <Loaded of={pools} empty={<Empty title={t.pools.none} about={t.pools.noneNext} action={<Command text="lumeo up /srv/pool" />} />}>
-      {(all) => <Table label={t.pages.pools} rows={all} columns={columns} id={pageOf} href={pageOf} />}
+      {(all) => <Table label={t.pages.pools} rows={all} columns={shown} id={pageOf} href={pageOf} />}
     </Loaded>
   );
 }

@@ -28,9 +28,11 @@ function Item({ item }: { item: Located<TrashItem> }) {
   const dialog = (action: string) => ({ title: t.changes.of(action, item.was), action });
   return (
     <Line title={item.was} about={[item.system, wouldFree(item, t)].filter(Boolean).join(' · ')}>
-      <span>
-        {t.trash.until} <Time at={item.until} />
-      </span>
+      {item.until !== null && (
+        <span>
+          {t.trash.until} <Time at={item.until} />
+        </span>
+      )}
       <Opener
         label={t.trash.restore}
         of={item.was}

@@ -131,10 +131,12 @@ record Look(
         listing
             .all()
             .forEach(item -> uuids.put(listing.namespace().spec(item.path()), item.uuid())));
+    var pools = pools();
+    var sharing = sharing(pools);
     return new Inventory(
         system,
         takenAt,
-        pools().stream().map(pool -> pool(pool, client)).toList(),
+        pools.stream().map(pool -> pool(pool, sharing, client)).toList(),
         listings.stream()
             .flatMap(listing -> listing.volumes().stream())
             .map(item -> volume(item, uuids))
@@ -144,7 +146,16 @@ record Look(
             .toList());
   }
 
-  private Pool pool(Namespace namespace, CephClient client) {
+  /// Pools draw on the same OSDs. What is free in them adds up only if quotas bound them all.
+  private PoolTraits.Sharing sharing(List<Namespace> pools) {
+    return pools.stream()
+            .map(Namespace::pool)
+            .allMatch(pool -> figures.usage(pool).sizeBytes() == pool.quotaBytes())
+        ? PoolTraits.Sharing.NOTHING
+        : PoolTraits.Sharing.FREE_SPACE;
+  }
+
+  private Pool pool(Namespace namespace, PoolTraits.Sharing sharing, CephClient client) {
     var pool = namespace.pool();
     var remedies =
         new PoolRemedies(
@@ -176,7 +187,8 @@ record Look(
             SnapshotNames.PLAIN,
             remedies,
             List.of(),
-            unlessOwn(map.whole(defaultDataPools.getOrDefault(pool.id(), pool)), namespace)),
+            unlessOwn(map.whole(defaultDataPools.getOrDefault(pool.id(), pool)), namespace),
+            namespace.name().isEmpty() ? sharing : PoolTraits.Sharing.ALL_SPACE),
         null,
         figures.usage(pool),
         null,

@@ -144,6 +144,27 @@ public record Inventory(
     return pool.parent() == null ? pool : pool(pool.parent()).orElse(pool);
   }
 
+  /// The pools that are no part of another.
+  public List<Pool> outermostPools() {
+    return pools.stream().filter(pool -> pool.parent() == null && !pool.repeatsAnother()).toList();
+  }
+
+  /// The space of all pools, in which what they share counts once.
+  public Usage space() {
+    long used = 0;
+    long ownFree = 0;
+    long sharedFree = 0;
+    for (var pool : outermostPools()) {
+      used += pool.data().usedBytes();
+      if (pool.traits().sharing() == PoolTraits.Sharing.FREE_SPACE) {
+        sharedFree = Math.max(sharedFree, pool.data().freeBytes());
+      } else {
+        ownFree += pool.data().freeBytes();
+      }
+    }
+    return new Usage(used + ownFree + sharedFree, used);
+  }
+
   /// The snapshots of a volume, as far as the system still knows.
   public List<Volume> snapshotsOf(String uuid) {
     return volumes.stream()

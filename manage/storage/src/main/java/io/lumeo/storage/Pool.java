@@ -103,6 +103,12 @@ public record Pool(
     return traits.thin();
   }
 
+  /// Whether it only repeats the figures of another pool. Then it is that one which fills, is
+  /// warned of and extended.
+  public boolean repeatsAnother() {
+    return traits.sharing() == PoolTraits.Sharing.ALL_SPACE;
+  }
+
   public boolean can(Capability capability) {
     return capabilities.contains(capability);
   }

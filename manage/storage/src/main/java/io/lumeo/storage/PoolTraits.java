@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param snapshotLimits null if the system takes snapshots however full the pool is
 /// @param volumeOptions what its new volumes take besides a name and a size
 /// @param dataPool the uuid of the pool whose space its new volumes take; null if they take its own
+/// @param sharing what it has in common with other pools of its system, apart from a parent
 public record PoolTraits(
     String term,
     boolean thin,
@@ -28,8 +29,19 @@ public record PoolTraits(
     SnapshotNames snapshotNames,
     PoolRemedies remedies,
     List<VolumeOption> volumeOptions,
-    @Nullable String dataPool) {
-  /// Those of a pool whose volumes take no options.
+    @Nullable String dataPool,
+    Sharing sharing) {
+  /// What a sum over the pools of a system must count only once.
+  public enum Sharing {
+    /// Its space is its own.
+    NOTHING,
+    /// What it holds is its own; what is free in it is also free in the others that say so.
+    FREE_SPACE,
+    /// It is a part of another pool, whose figures it repeats.
+    ALL_SPACE
+  }
+
+  /// Those of a pool with a space of its own, whose volumes take no options.
   public PoolTraits(
       String term,
       boolean thin,
@@ -49,7 +61,8 @@ public record PoolTraits(
         snapshotNames,
         remedies,
         List.of(),
-        null);
+        null,
+        Sharing.NOTHING);
   }
 
   /// The system refuses snapshots while the pool's data or metadata are over its self-extension

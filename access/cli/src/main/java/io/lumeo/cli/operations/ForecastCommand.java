@@ -299,9 +299,9 @@ final class ForecastCommand implements Callable<Integer> {
     var lines = new ArrayList<PurchaseLine>();
     var all = new ArrayList<Purchase>();
     for (var host : hosts) {
-      for (var group : host.inventory().pools()) {
+      for (var group : host.inventory().outermostPools()) {
         var name = host.name(group.uuid());
-        if (group.parent() == null && isMeant(group.uuid())) {
+        if (isMeant(group.uuid())) {
           var purchase = host.outlook().purchase(host.inventory(), group, day);
           all.add(purchase);
           lines.add(PurchaseLine.of(host.names().systemName(), name, purchase));

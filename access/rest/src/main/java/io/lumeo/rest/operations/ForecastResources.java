@@ -153,12 +153,10 @@ record ForecastResources(ManagedSystems managed, String version) implements Reso
     long given = 0;
     long holding = 0;
     for (var inventory : inventories) {
-      for (var pool : inventory.pools()) {
-        if (pool.parent() == null) {
-          size += pool.data().sizeBytes();
-          given += pool.data().usedBytes();
-          holding += pool.data().usedBytes() - emptyBytes(inventory, pool);
-        }
+      size += inventory.space().sizeBytes();
+      for (var pool : inventory.outermostPools()) {
+        given += pool.data().usedBytes();
+        holding += pool.data().usedBytes() - emptyBytes(inventory, pool);
       }
     }
     return new Capacity(size, holding, given - holding, size - given);

@@ -6,7 +6,7 @@ import io.lumeo.alerts.StatusBoard;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.Pool;
+import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
 import java.util.List;
@@ -47,20 +47,13 @@ public record SystemView(
 
   static SystemView of(Member member, StatusBoard statuses, boolean served) {
     var inventory = member.inventory();
-    var roots =
-        inventory.stream()
-            .flatMap(seen -> seen.pools().stream())
-            .filter(pool -> pool.parent() == null)
-            .map(Pool::data)
-            .toList();
+    var space = inventory.map(Inventory::space).orElse(new Usage(0, 0));
     var volumes =
         inventory.stream()
             .flatMap(seen -> seen.volumes().stream())
             .filter(volume -> !NameResolver.isTrashed(volume))
             .toList();
     var snapshots = (int) volumes.stream().filter(Volume::isSnapshot).count();
-    var size = roots.stream().mapToLong(usage -> usage.sizeBytes()).sum();
-    var used = roots.stream().mapToLong(usage -> usage.usedBytes()).sum();
     return new SystemView(
         member.name(),
         member.settings().location().kind(),
@@ -75,9 +68,9 @@ public record SystemView(
         inventory.map(seen -> seen.pools().size()).orElse(0),
         volumes.size() - snapshots,
         snapshots,
-        size,
-        used,
-        size - used,
+        space.sizeBytes(),
+        space.usedBytes(),
+        space.freeBytes(),
         inventory.stream()
             .flatMap(seen -> seen.pools().stream())
             .flatMap(pool -> pool.capabilities().stream())

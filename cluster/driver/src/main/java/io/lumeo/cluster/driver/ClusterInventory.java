@@ -50,7 +50,8 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
               "lumeo cluster status",
               "Add a disk or a datanode to the cluster."),
           VolumeOptions.ALL,
-          null);
+          null,
+          PoolTraits.Sharing.NOTHING);
 
   ClusterInventory(ClusterStatus status) {
     this(status, null);

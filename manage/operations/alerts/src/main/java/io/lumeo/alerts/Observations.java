@@ -51,7 +51,7 @@ public final class Observations {
     var host = Map.of("host", inventory.system());
     observations.see(Metric.HOST_UP, host, 1);
     observations.see(Metric.INVENTORY_AGE_SECONDS, host, seconds(inventory.takenAt(), now));
-    current.pools().forEach(observations::pool);
+    current.pools().stream().filter(pool -> !pool.repeatsAnother()).forEach(observations::pool);
     current.volumes().forEach(observations::volume);
     return List.copyOf(observations.seen);
   }

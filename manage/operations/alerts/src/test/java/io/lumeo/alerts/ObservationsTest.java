@@ -6,6 +6,8 @@ import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
@@ -70,6 +72,19 @@ class ObservationsTest {
                 .about("lumeo-uuid"))
         .extracting(Observation::metric)
         .contains("lumeo_vg_extension_step_bytes");
+  }
+
+  @Test
+  void aPoolThatRepeatsAnotherIsNotWarnedOfAgain() {
+    var host = Inventories.db1();
+    var whole = host.pool("lumeo-uuid").orElseThrow();
+    var traits = Records.with(whole.traits(), "sharing", PoolTraits.Sharing.ALL_SPACE);
+    var part = Records.with(whole, Map.of("uuid", "part", "name", "tenant", "traits", traits));
+
+    assertThat(Observations.of(Records.with(host, "pools", List.of(whole, part)), List.of(), NOW))
+        .extracting(Observation::subject)
+        .contains("lumeo-uuid")
+        .doesNotContain("part");
   }
 
   /// Retention throws a lost snapshot away: people heard of it under its own name.

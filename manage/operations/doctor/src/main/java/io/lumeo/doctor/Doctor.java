@@ -63,7 +63,7 @@ public final class Doctor {
   private static List<Gauge> gauges(Inventory inventory, StatusBoard limits) {
     var gauges = new ArrayList<Gauge>();
     for (var pool : inventory.pools()) {
-      if (pool.isThin()) {
+      if (pool.isThin() && !pool.repeatsAnother()) {
         var name = inventory.nameOf(pool);
         gauges.add(Gauge.of(name + " data", pool.data(), limits.poolData()));
         var metadata = pool.metadata();

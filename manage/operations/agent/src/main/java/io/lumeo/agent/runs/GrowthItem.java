@@ -49,7 +49,9 @@ public record GrowthItem(
       String host, Inventory inventory, List<GrowthSettings> settings, ForecastSource forecasts) {
     var finder = new Finder(host, inventory, settings, forecasts);
     return Stream.concat(
-            inventory.pools().stream().filter(Pool::isThin).flatMap(finder::ofPool),
+            inventory.pools().stream()
+                .filter(pool -> pool.isThin() && !pool.repeatsAnother())
+                .flatMap(finder::ofPool),
             inventory.volumes().stream()
                 .filter(volume -> !OwnTags.isInTrash(volume.tags()))
                 .flatMap(finder::ofVolume))

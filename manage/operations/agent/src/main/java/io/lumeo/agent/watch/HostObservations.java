@@ -130,7 +130,7 @@ final class HostObservations {
   private Map<String, Filling> fillings() {
     var fillings = new LinkedHashMap<String, Filling>();
     for (var pool : inventory.pools()) {
-      if (pool.isThin()) {
+      if (pool.isThin() && !pool.repeatsAnother()) {
         fillings.put(
             pool.uuid(),
             new Filling(

@@ -143,8 +143,7 @@ final class ReportBuilder {
     for (var inventory : inventories) {
       var outlook = outlooks.get(inventory.system());
       if (outlook != null && isAbout(inventory.system())) {
-        inventory.pools().stream()
-            .filter(pool -> pool.parent() == null)
+        inventory.outermostPools().stream()
             .map(group -> plan(inventory, outlook, group, all))
             .forEach(plans::add);
       }
