@@ -140,14 +140,13 @@ record CephClient(Commands commands, CephSettings settings) {
                 commands.host(),
                 result.exit(),
                 KEY.matcher(result.complaint()).replaceAll("…"));
+    var denied =
+        new Denied("%s; check the user, its keyring and its capabilities".formatted(message));
+    boolean hasNoKey = result.stderr().contains("monclient: keyring not found");
     return switch (errno(result)) {
-      case 1, 13 ->
-          new Denied("%s; check the user, its keyring and its capabilities".formatted(message));
-      case 2 ->
-          result.stderr().contains("keyring")
-              ? new Denied(
-                  "%s; check the user, its keyring and its capabilities".formatted(message))
-              : new NotFound(message);
+      case 1, 13 -> denied;
+      case 2 -> result.stderr().contains("keyring") ? denied : new NotFound(message);
+      case 5 -> hasNoKey ? denied : new CommandFailed(message);
       case 16 -> new Busy(message);
       case 17 -> new AlreadyExists(message);
       case 28, 122 -> new OutOfSpace(message, 0);

@@ -75,11 +75,11 @@ record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
 
   private static String spec(Answer row) throws StorageFailure {
     var namespace = row.at("namespace").textOr("");
-    var snapshot = row.at("snap").textOr("-");
+    var snapshot = row.at("snap").textOr(""); // none is "-" for the kernel, "" for rbd-nbd
     return row.at("pool").text()
         + (namespace.isEmpty() ? "/" : "/" + namespace + "/")
         + row.at(row.at("name").isThere() ? "name" : "image").text()
-        + (snapshot.equals("-") ? "" : "@" + snapshot);
+        + (snapshot.isEmpty() || snapshot.equals("-") ? "" : "@" + snapshot);
   }
 
   private static Map<String, FileSystem> fileSystems(Answer mounts) throws StorageFailure {

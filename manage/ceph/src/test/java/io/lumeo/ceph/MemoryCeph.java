@@ -103,7 +103,7 @@ final class MemoryCeph implements Commands {
   final Map<String, Object> versions =
       new TreeMap<>(Map.of("ceph version 16.2.15 (618f4408) pacific (stable)", 5));
 
-  /// The types of the file systems on the images that are mapped. Each is `/dev/NAME` at
+  /// The types of the file systems on the images that `rbd-nbd` maps. Each is `/dev/NAME` at
   /// `/mnt/NAME`.
   final Map<String, String> mounted = new TreeMap<>();
 
@@ -440,20 +440,14 @@ final class MemoryCeph implements Commands {
               Map.of(
                   "name", "rbd_default_data_pool", "value", pool(words.getLast()).defaultDataPool));
       case "device list" -> {
-        require(!options.containsKey("--device-type"), 22);
-        yield Stream.concat(mounted.keySet().stream(), mapped.keySet().stream())
-            .map(name ->
-                Map.of(
-                    "pool",
-                    "rbd",
-                    "namespace",
-                    "",
-                    "name",
-                    name,
-                    "snap",
-                    "-",
-                    "device",
-                    mapped.containsKey(name) ? "/dev/rbd0" : "/dev/" + name))
+        if (!options.containsKey("--device-type")) {
+          yield mapped.keySet().stream()
+              .map(name -> Map.of("pool", "rbd", "name", name, "snap", "-", "device", "/dev/rbd0"))
+              .toList();
+        }
+        require(!mounted.isEmpty(), 22); // as where rbd-nbd is not installed
+        yield mounted.keySet().stream()
+            .map(name -> Map.of("pool", "rbd", "image", name, "snap", "", "device", "/dev/" + name))
             .toList();
       }
       case "ls" ->
