@@ -23,7 +23,8 @@ record MappingHost(CephRig rig, KernelRig guest) implements Commands, AutoClosea
     try {
       host.guest.loadRbd();
       // The guest does not see a folder in this host's memory.
-      host.shell("mkdir -p %1$s; mount -t tmpfs none %1$s".formatted(host.file("conf").getParent()));
+      host.shell(
+          "mkdir -p %1$s; mount -t tmpfs none %1$s".formatted(host.file("conf").getParent()));
       for (var file : List.of(host.file("conf"), host.file("keyring"))) {
         host.shell("cat >%s <<'END'\n%s\nEND".formatted(file, Files.readString(file)));
       }

@@ -1,8 +1,7 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.Volume;
-import java.io.IOException;
 import static io.lumeo.ceph.Client.MIB;
+import static io.lumeo.ceph.Client.SIZE;
 import static io.lumeo.ceph.Client.snapshotOf;
 import static io.lumeo.ceph.Client.tags;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,16 +10,21 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.Commands;
+import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Health;
+import io.lumeo.storage.Progress;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
+import io.lumeo.storage.Volume;
 import io.lumeo.testing.CephRig;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.Tool;
 import io.lumeo.testing.Transcript;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -130,21 +134,36 @@ class RealCephIT extends ChangesSuite {
 
   @Test
   void withAnOsdKilledSnapshotsGoOnAndTheDoctorSaysWhichItIs() throws StorageFailure {
-    var image = ceph().create(pool(), "survivor");
-    ceph().write("rbd/survivor", 0, 4096, 6);
+    rig.createPool("steady");
+    var ceph = client(rig.commands(), "steady");
+    var image = ceph.create(ceph.pool("steady"), "survivor");
+    ceph.write("steady/survivor", 0, (int) (8 * MIB), 6);
+    awaitUsed(ceph, "steady", 8 * MIB);
     rig.daemons().osds().get(1).kill();
     try {
-      awaitPool(ceph(), Health.State.DEGRADED);
+      await()
+          .pollInterval(BETWEEN_LOOKS)
+          .until(() -> rig.ceph("osd", "pool", "stats", "steady").contains("degraded (33.333%)"));
+      awaitPool(ceph, Health.State.DEGRADED);
 
-      assertThat(ceph().contentOf(ceph().snapshot(image, "meanwhile")).get(0)).isEqualTo((byte) 6);
-      assertThat(ceph().symptoms())
+      assertThat(usedBytes(ceph, "steady")).as("it does not seem to grow").isLessThan(9 * MIB);
+      assertThat(ceph.contentOf(ceph.snapshot(image, "meanwhile")).get(0)).isEqualTo((byte) 6);
+      assertThat(ceph.symptoms())
           .filteredOn(it -> it.object().equals("OSD_DOWN"))
           .singleElement()
           .satisfies(it -> assertThat(it.detail()).contains("1 osds down", "osd.1"));
     } finally {
       rig.daemons().restartOsd(1);
     }
-    awaitPool(ceph(), Health.State.OK);
+    awaitPool(ceph, Health.State.OK);
+  }
+
+  private static long usedBytes(Client ceph, String pool) throws StorageFailure {
+    return ceph.system().outline().pool(pool).orElseThrow().data().usedBytes();
+  }
+
+  private static void awaitUsed(Client ceph, String pool, long bytes) {
+    await().pollInterval(BETWEEN_LOOKS).until(() -> usedBytes(ceph, pool) >= bytes);
   }
 
   @Test
@@ -168,6 +187,36 @@ class RealCephIT extends ChangesSuite {
   }
 
   @Test
+  void imagesWithAnErasureCodedDataPoolAreCountedClonedAndCopied() throws StorageFailure {
+    rig.createPool("headers");
+    rig.createCodedPool("coded");
+    rig.rbd("create", "--size", SIZE + "B", "--data-pool=coded", "headers/db");
+    var ceph = client(rig.commands(), "headers");
+    ceph.write("headers/db", 4 * MIB - 4096, (int) (2 * MIB), 1);
+    var image = ceph.volume("headers/db");
+    var coded = image.dataPool();
+    var snapshot = ceph.snapshot(image.uuid(), "monday");
+
+    var clone = ceph.make(new Change.CreateClone(snapshot, "twin", true, tags()), snapshot);
+    rig.rbd("config", "pool", "set", "headers", "rbd_default_data_pool", "coded");
+    rig.rbd("namespace", "create", "headers/copies");
+    var copy =
+        new SnapshotCopier(ceph.system(), ceph.system(), (_, change) -> ceph.apply(change))
+            .copy(
+                new CopyRequest(snapshot, ceph.pool("headers/copies"), "copy", tags(), "copy"),
+                Progress.none())
+            .volume();
+
+    var seen = ceph.system().outline();
+    assertThat(seen.pool(coded).orElseThrow().name()).isEqualTo("coded");
+    for (var uuid : List.of(clone, copy)) {
+      assertThat(seen.volume(uuid).orElseThrow().dataPool()).isEqualTo(coded);
+      assertThat(ceph.contentOf(uuid).mismatch(ceph.content("headers/db"))).isNegative();
+    }
+    awaitUsed(ceph, coded, 4 * MIB);
+  }
+
+  @Test
   void mountedFileSystemsGrowWithTheirImagesAndAreTrimmed() throws Exception {
     try (var host = MappingHost.boot(rig)) {
       var ceph = client(host, CephRig.POOL);
@@ -180,7 +229,8 @@ class RealCephIT extends ChangesSuite {
         host.shell("fallocate --length 40M '%s/large'".formatted(MappingHost.mountPoint(kind)));
       }
       var mountPoint = MappingHost.mountPoint("krbd-ext4");
-      host.shell("cd '%s'; dd if=/dev/zero of=large bs=1M count=24 conv=fsync".formatted(mountPoint));
+      host.shell(
+          "cd '%s'; dd if=/dev/zero of=large bs=1M count=24 conv=fsync".formatted(mountPoint));
       var full = ceph.volume("rbd/krbd-ext4");
       var fileSystem = Objects.requireNonNull(full.fileSystem());
       assertThat(fileSystem.mountPoint()).isEqualTo(mountPoint);
@@ -191,23 +241,24 @@ class RealCephIT extends ChangesSuite {
       host.shell("cd '%s'; rm large; sync".formatted(mountPoint));
       ceph.apply(new Change.Trim(full.uuid()));
 
-      assertThat(usedBytes(ceph.volume(full.uuid()))).isLessThan(usedBytes(full) - 8 * MIB);
+      assertThat(heldBytes(ceph.volume(full.uuid()))).isLessThan(heldBytes(full) - 8 * MIB);
     }
   }
 
-  private static long usedBytes(Volume volume) {
+  private static long heldBytes(Volume volume) {
     return Objects.requireNonNull(volume.data()).usedBytes();
   }
 
   @Test
-  void mountedImagesThatAreWrittenToAreFrozenAtOneInstantAndThawed() throws Exception {
+  void mountedImagesOfTwoPoolsAreFrozenAtOneInstantUnderAWriter() throws Exception {
+    rig.createPool("other");
     try (var host = MappingHost.boot(rig)) {
-      var ceph = client(host, CephRig.POOL);
+      var ceph = client(host, "rbd,other");
       var first = ceph.create(pool(), "first");
-      var second = ceph.create(pool(), "second");
+      var second = ceph.create(ceph.pool("other"), "second");
       var idle = ceph.create(pool(), "idle");
       host.mountNew("rbd/first", "krbd", "ext4");
-      host.mountNew("rbd/second", "nbd", "ext4");
+      host.mountNew("other/second", "nbd", "ext4");
       host.startCounting("first", "second");
 
       ceph.apply(
@@ -217,7 +268,7 @@ class RealCephIT extends ChangesSuite {
                   snapshotOf(second, "second-1"),
                   snapshotOf(first, "first-1"))));
 
-      long counted = countedInClean("rbd/second@second-1");
+      long counted = countedInClean("other/second@second-1");
       assertThat(counted).isPositive();
       assertThat(countedInClean("rbd/first@first-1")).isBetween(counted, counted + 1);
       host.awaitCounted("second", counted + 2);

@@ -40,9 +40,13 @@ import org.junit.jupiter.api.Test;
 class OperationsOnCephIT extends OperationsSuite {
   private static final long MIB = 1 << 20;
 
+  CephRig.Release release() {
+    return CephRig.Release.INSTALLED;
+  }
+
   @Override
   Place open(Path folder) throws Exception {
-    var rig = CephRig.start(folder.resolve("c"));
+    var rig = CephRig.start(folder.resolve("c"), release());
     try {
       return new Cluster(rig, folder);
     } catch (Exception | AssertionError e) {

@@ -131,11 +131,24 @@ public final class CephRig implements AutoCloseable {
   public void createPool(String name) {
     ceph("osd", "pool", "create", name, 4);
     rbd("pool", "init", name);
+    awaitFigures(name);
+  }
+
+  private void awaitFigures(String name) {
     await()
         .pollInterval(Duration.ofSeconds(1))
         .until(() ->
             ceph("df", "--format", "json")
                 .matches("(?s).*\"name\":\"" + name + "\"[^}]*\"max_avail\":[1-9].*"));
+  }
+
+  /// Makes an erasure-coded pool, 2+1, for the data of images.
+  public void createCodedPool(String name) {
+    ceph("osd", "erasure-code-profile", "set", name, "k=2", "m=1", "crush-failure-domain=osd");
+    ceph("osd", "pool", "create", name, 4, 4, "erasure", name);
+    ceph("osd", "pool", "set", name, "allow_ec_overwrites", true);
+    ceph("osd", "pool", "application", "enable", name, "rbd");
+    awaitFigures(name);
   }
 
   /// The options of a host of `kind: ceph`.

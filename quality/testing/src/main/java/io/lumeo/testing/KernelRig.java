@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The guest's root is the host's file system, so it runs the host's own programs; `/run`, `/mnt`,
 /// `/dev`, `/proc` and `/sys` are its own, the first two empty and in memory. It has root's rights,
-/// no udev, and a network only by [#bootConnected]. LVM registers nothing with dmeventd before [#letDmeventdWatch].
+/// no udev, and a network only by [#bootConnected]. LVM registers nothing with dmeventd before
+/// [#letDmeventdWatch].
 ///
 /// Whoever manages a host does so through [#commands], as on any other.
 ///
@@ -327,7 +328,8 @@ public final class KernelRig implements AutoCloseable {
     return folder;
   }
 
-  private static List<String> commandLine(Path folder, List<Path> disks, List<String> options) throws IOException {
+  private static List<String> commandLine(Path folder, List<Path> disks, List<String> options)
+      throws IOException {
     Tool.find("busybox");
     var line =
         new ArrayList<>(

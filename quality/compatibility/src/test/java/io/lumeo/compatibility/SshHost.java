@@ -1,0 +1,96 @@
+package io.lumeo.compatibility;
+
+import io.lumeo.commands.SshCommands;
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
+
+/// This machine as another host behind a real sshd, in a mount namespace of its own. It lets in a
+/// user without rights, whom the real `sudo` allows `env` and nothing else.
+final class SshHost implements AutoCloseable {
+  private final Path folder;
+
+  /// Nothing runs before somebody connects.
+  ///
+  /// @param folder made here
+  /// @param setUp a script for root there, before sshd starts
+  SshHost(Path folder, String setUp) throws IOException {
+    this.folder = Files.createDirectories(folder);
+    for (var key : List.of("key", "host_key")) {
+      Tool.named("ssh-keygen")
+          .run("-q", "-t", "ed25519", "-N", "", "-f", folder.resolve(key))
+          .expectSuccess();
+    }
+    write("known_hosts", "* " + Files.readString(folder.resolve("host_key.pub")));
+    write(
+        "passwd", Files.readString(Path.of("/etc/passwd")) + "anna:*:54321:65534::/home:/bin/sh\n");
+    write(
+        "sudoers",
+        """
+        Defaults !fqdn, !syslog, use_pty, loglinelen=0, logfile=%s/sudo.log
+        anna ALL = (root) NOPASSWD: %s
+        """
+            .formatted(folder, Tool.find("env")));
+    write(
+        "sshd",
+        """
+        #!/bin/sh -e
+        mount --bind %1$s/passwd /etc/passwd
+        mount --bind %1$s/sudoers /etc/sudoers
+        mount -t tmpfs none /home
+        install -D -m 644 %1$s/key.pub /home/.ssh/authorized_keys
+        mkdir -p /run/sshd
+        %2$s
+        exec %3$s -i -f /dev/null -h %1$s/host_key -o StrictModes=no
+        """
+            .formatted(folder, setUp, Tool.find("sshd")));
+    write(
+        "ssh_config",
+        """
+        User anna
+        ProxyCommand unshare --mount %1$s/sshd
+        IdentityFile %1$s/key
+        UserKnownHostsFile %1$s/known_hosts
+        """
+            .formatted(folder));
+    write(
+        "ssh", "#!/bin/sh\nexec %s -F %s/ssh_config \"$@\"\n".formatted(Tool.find("ssh"), folder));
+  }
+
+  private void write(String name, String text) throws IOException {
+    Files.setPosixFilePermissions(
+        Files.writeString(folder.resolve(name), text),
+        PosixFilePermissions.fromString(
+            text.startsWith("#!")
+                ? "rwx------"
+                : name.equals("passwd") ? "rw-r--r--" : "rw-------"));
+  }
+
+  /// Unlike that of any other, since `ssh` shares connections by it.
+  String name() {
+    return "far%08x".formatted(folder.hashCode());
+  }
+
+  /// The program with an `ssh` that knows this host.
+  Tool knownTo(Tool program) {
+    return program.with("PATH", folder + ":" + System.getenv("PATH"));
+  }
+
+  /// Every command that ran as root, with all its arguments.
+  String sudoLog() throws IOException {
+    return Files.readString(folder.resolve("sudo.log"));
+  }
+
+  /// Ends the connection that `ssh` keeps, and sshd with it.
+  @Override
+  public void close() {
+    SshCommands.to(
+            name(), SshCommands.usualFolder(name -> Optional.ofNullable(System.getenv(name))))
+        .withOptions(List.of("-F", folder.resolve("ssh_config").toString()))
+        .close();
+  }
+}
