@@ -18,7 +18,6 @@ import io.lumeo.storage.Progress;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.Volume;
 import io.lumeo.testing.CephRig;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.ScriptedCommands;
@@ -34,6 +33,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -229,24 +229,32 @@ class RealCephIT extends ChangesSuite {
         host.shell("fallocate --length 40M '%s/large'".formatted(MappingHost.mountPoint(kind)));
       }
       var mountPoint = MappingHost.mountPoint("krbd-ext4");
-      host.shell(
-          "cd '%s'; dd if=/dev/zero of=large bs=1M count=24 conv=fsync".formatted(mountPoint));
-      var full = ceph.volume("rbd/krbd-ext4");
-      var fileSystem = Objects.requireNonNull(full.fileSystem());
+      var image = ceph.volume("rbd/krbd-ext4");
+      var fileSystem = Objects.requireNonNull(image.fileSystem());
       assertThat(fileSystem.mountPoint()).isEqualTo(mountPoint);
       assertThat(Objects.requireNonNull(fileSystem.usage()).sizeBytes()).isGreaterThan(64 * MIB);
-      assertThatThrownBy(() -> ceph.apply(new Change.ShrinkVolume(full.uuid(), MIB)))
+      assertThatThrownBy(() -> ceph.apply(new Change.ShrinkVolume(image.uuid(), MIB)))
           .hasMessageContaining("is in use by /dev/rbd0");
 
-      host.shell("cd '%s'; rm large; sync".formatted(mountPoint));
-      ceph.apply(new Change.Trim(full.uuid()));
+      host.shell("cd '%s'; yes | head -c 8M >large; sync; rm large; sync".formatted(mountPoint));
+      assertThat(bytesNotZero("rbd/krbd-ext4")).isGreaterThan(8 * MIB);
+      ceph.apply(new Change.Trim(image.uuid()));
 
-      assertThat(heldBytes(ceph.volume(full.uuid()))).isLessThan(heldBytes(full) - 8 * MIB);
+      assertThat(bytesNotZero("rbd/krbd-ext4")).isLessThan(2 * MIB);
     }
   }
 
-  private static long heldBytes(Volume volume) {
-    return Objects.requireNonNull(volume.data()).usedBytes();
+  /// `rbd du` counts whole objects, and the kernel's discards seldom remove one.
+  private long bytesNotZero(String spec) throws IOException {
+    var bytes = Files.readAllBytes(export(spec));
+    return IntStream.range(0, bytes.length).filter(at -> bytes[at] != 0).count();
+  }
+
+  private Path export(String spec) throws IOException {
+    var file = folder.resolve("exported");
+    Files.deleteIfExists(file);
+    rig.rbd("export", "--no-progress", spec, file);
+    return file;
   }
 
   @Test
@@ -277,9 +285,7 @@ class RealCephIT extends ChangesSuite {
 
   /// How far the writer had come in a snapshot of an ext4, which must have been frozen.
   private long countedInClean(String spec) throws IOException {
-    var file = folder.resolve("exported");
-    Files.deleteIfExists(file);
-    rig.rbd("export", "--no-progress", spec, file);
+    var file = export(spec);
     assertThat(Tool.named("dumpe2fs").run("-h", file).expectSuccess().stdout())
         .contains("has_journal")
         .doesNotContain("needs_recovery");
