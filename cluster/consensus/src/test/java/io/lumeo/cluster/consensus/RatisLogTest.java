@@ -22,6 +22,12 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -90,6 +96,28 @@ class RatisLogTest {
       assertThat(failure(leader.ask(ReplicatedLog::confirmLeadership)).map(ClusterException::code))
           .contains(ClusterException.Code.NOT_LEADER);
       until(() -> Optional.of(leader.ask(ReplicatedLog::leadingTerm)).filter(term -> term == 0));
+    }
+  }
+
+  /// Reads are confirmed by whom followers name, so a new Ratis must keep to this. Nobody really
+  /// stands in the term of this vote, so whoever is named afterwards must be of a later one.
+  @Test
+  void aFollowerThatHasVotedInALaterTermNamesItsLeaderNoMore() throws Exception {
+    try (var group = new RatisGroup(folder, "a", "b")) {
+      var follower =
+          until(() ->
+              group.running().stream()
+                  .filter(it -> {
+                    var leader = it.ask(ReplicatedLog::status).leader();
+                    return leader != null && !leader.equals(it.name());
+                  })
+                  .findAny());
+      long later = follower.ask(ReplicatedLog::status).term() + 1000;
+
+      assertThat(votes(follower, follower.name().equals("a") ? "b" : "a", later)).isTrue();
+
+      assertThat(follower.ask(ReplicatedLog::status))
+          .matches(status -> status.leader() == null || status.term() > later);
     }
   }
 
@@ -212,6 +240,25 @@ class RatisLogTest {
         return false;
       }
     }
+  }
+
+  /// Asks for its vote, as a candidate with the newest log would.
+  private static boolean votes(RatisGroup.Server voter, String candidate, long term)
+      throws Exception {
+    var field = RatisLog.class.getDeclaredField("server");
+    field.setAccessible(true);
+    var server = (RaftServer) field.get(voter.log());
+    var group = server.getGroupIds().iterator().next();
+    var request =
+        RequestVoteRequestProto.newBuilder()
+            .setServerRequest(
+                RaftRpcRequestProto.newBuilder()
+                    .setRequestorId(ByteString.copyFromUtf8(candidate))
+                    .setReplyId(server.getId().toByteString())
+                    .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString())))
+            .setCandidateTerm(term)
+            .setCandidateLastEntry(TermIndexProto.newBuilder().setTerm(term - 1).setIndex(1));
+    return server.requestVote(request.build()).getServerReply().getSuccess();
   }
 
   private static Optional<String> hintOfAFollower(RatisGroup group) {
