@@ -127,6 +127,8 @@
     <checks.phase>verify</checks.phase>
     <!-- The share of lines a module's own tests must reach. Modules without one set jacoco.skip: to count lines costs time. -->
     <coverage.minimum>0.00</coverage.minimum>
+    <!-- The last name of the module's package. Only its lines are counted: what it uses runs at full speed. -->
+    <coverage.package>${project.artifactId}</coverage.package>
     <!-- JaCoCo's prepare-agent replaces this. -->
     <argLine/>
     <!-- Most tests are over before the second compiler has paid for itself. Modules whose tests compute for long keep it, and say nothing here. -->
@@ -694,7 +696,8 @@
             </goals>
             <configuration>
               <includes>
-                <include>io.lumeo.*</include>
+                <include>io.lumeo.${coverage.package}.*</include>
+                <include>io.lumeo.cluster.${coverage.package}.*</include>
               </includes>
             </configuration>
           </execution>

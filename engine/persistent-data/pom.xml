@@ -14,6 +14,7 @@
   <properties>
     <tests.compiler/>
     <coverage.minimum>0.85</coverage.minimum>
+    <coverage.package>persistentdata</coverage.package>
   </properties>
   <dependencies>
     <dependency>

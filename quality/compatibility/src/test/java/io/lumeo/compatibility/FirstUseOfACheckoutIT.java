@@ -61,6 +61,7 @@ class FirstUseOfACheckoutIT {
     checkout = scratch.resolve("checkout");
     calls = Files.createFile(scratch.resolve("calls"));
     var sources = new ArrayList<>(List.of(ROOT.resolve("pom.xml"), ROOT.resolve("bin/lumeo")));
+    sources.add(ROOT.resolve(".mvn/jvm.config"));
     for (var module : modules().values()) {
       if (Files.exists(module.resolve("src"))) {
         try (var files = Files.walk(module.resolve("src"))) {

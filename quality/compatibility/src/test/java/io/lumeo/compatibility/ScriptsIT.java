@@ -436,7 +436,14 @@ class ScriptsIT {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"spotless:check", "package", "persistentdata", "analysis.sources", "ReadmeIT"})
+      strings = {
+        "spotless:check",
+        "package",
+        "persistentdata",
+        "none*--threads",
+        "analysis.sources",
+        "ReadmeIT"
+      })
   void aCheckFailsWhicheverOfItsMavensDoes(String argument) throws IOException {
     var script = devInARepository();
     program(programs.resolve("mvn"), "[[ $* != *" + argument + "* ]]");
@@ -475,11 +482,11 @@ class ScriptsIT {
     var tests = "[INFO] Tests run: 3, Failures: 0, Errors: 0, Skipped: ";
     program(programs.resolve("mvn"), "echo '" + tests + "0'");
     assertThat(run(script, javaHome(), "check").expectSuccess().stdout())
-        .contains("tests: 9 run, 0 failed, 0 skipped")
+        .contains("tests: 12 run, 0 failed, 0 skipped")
         .endsWith("check: passed\n");
     program(programs.resolve("mvn"), "echo '" + tests + "1'");
     assertThat(run(script, javaHome(), "check").expectExit(1).stdout())
-        .contains("tests: 9 run, 0 failed, 3 skipped")
+        .contains("tests: 12 run, 0 failed, 4 skipped")
         .endsWith("check: FAILED at: no test was skipped\n");
   }
 }
