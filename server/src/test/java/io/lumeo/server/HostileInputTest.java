@@ -113,12 +113,12 @@ class HostileInputTest {
     assertThat(wrong).isEmpty();
   }
 
-  /// A third of them, and another third for the next place; all in the nightly check.
+  /// A sixth of them, and another sixth for the next place; all in the nightly check.
   private List<String> some(List<String> values) {
-    int thirds = Repetitions.of(1, 3);
+    int sixths = Repetitions.of(1, 6);
     int turn = places++;
     return IntStream.range(0, values.size())
-        .filter(index -> (index + turn) % 3 < thirds)
+        .filter(index -> (index + turn) % 6 < sixths)
         .mapToObj(values::get)
         .toList();
   }

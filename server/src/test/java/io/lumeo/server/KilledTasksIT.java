@@ -32,6 +32,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /// A server that is killed in the middle of tasks of every kind: the next one finishes each, takes
 /// it back, or says why it failed, and nothing is left over.
+@Nightly
 @Order(1)
 @Execution(ExecutionMode.CONCURRENT)
 class KilledTasksIT {
@@ -179,7 +180,6 @@ class KilledTasksIT {
               host -> host.named("pool").extents() == 225));
 
   @Test
-  @Nightly
   void whatWasBegunOnAHostIsFinishedOrTakenBack() throws Exception {
     var host = new SimulatedHost();
     host.thick("data", 50).with("ext4", "/srv");

@@ -149,7 +149,7 @@ class CatalogueTest {
   void cutAfterAnyByteItSaysWhatWasSaidBefore(Random random) throws IOException {
     var states = new TreeMap<Long, Map<ThinId, Catalogue.Entry>>();
     try (var catalogue = open()) {
-      for (int step = 0; step < Repetitions.of(25, 60); step++) {
+      for (int step = 0; step < Repetitions.of(12, 60); step++) {
         int id = random.nextInt(12);
         switch (random.nextInt(4)) {
           case 0 -> catalogue.drop(List.of(new ThinId(id)));

@@ -1,7 +1,7 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.MemoryDevice;
-import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.util.List;
@@ -98,11 +98,12 @@ public final class MappingLincheckTest {
     public void commit() {}
   }
 
+  @Nightly
   @Test
   void aLookUpAnswersWhatWasSoAtOneMoment() {
     new StressOptions()
         .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // its own is 20 s
-        .iterations(Repetitions.of(3, 10))
+        .iterations(10)
         .invocationsPerIteration(300)
         .threads(3)
         .actorsBefore(3)

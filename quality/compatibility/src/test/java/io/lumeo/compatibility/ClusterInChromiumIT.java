@@ -2,6 +2,7 @@ package io.lumeo.compatibility;
 
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// The web console in a real browser before a real cluster. What is looked at and done there is in
 /// `access/console/src/test/browser/cluster`; with `-Drewrite=true` it makes the manual's picture
 /// anew.
+@Nightly
 @Order(8)
 @Tag("console")
 @Tag("driver")

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cluster.node.ClusterFolder;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
@@ -111,6 +112,7 @@ class ClusterProcessesIT {
     }
   }
 
+  @Nightly
   @Test
   void upRestartsWhatIsKilledLeavesNoChildBehindAndGoesOn() throws IOException {
     var address = LocalCluster.randomLoopback();

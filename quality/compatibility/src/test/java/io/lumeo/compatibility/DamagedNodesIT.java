@@ -58,6 +58,7 @@ class DamagedNodesIT {
     damageADatanode(".*");
   }
 
+  @Nightly
   @Test
   void dataThatRotsWhileADatanodeRunsIsFoundAndMended() throws IOException {
     try (var cluster = filled(1)) {
@@ -87,6 +88,7 @@ class DamagedNodesIT {
     }
   }
 
+  @Nightly
   @Test
   void aMasterThatHasLostItsVoteOrItsLogJoinsAgain() throws IOException {
     damageMasters("FLIP raft-meta|DELETION log_inprogress_N");

@@ -68,6 +68,8 @@ class EveryCommandInTheDocsIT {
           .filter(document -> !document.steps().isEmpty())
           .filter(
               document -> ClusterCarePagesIT.PAGES.stream().noneMatch(document.file()::endsWith))
+          .filter(
+              document -> ClusterSetUpPagesIT.PAGES.stream().noneMatch(document.file()::endsWith))
           .filter(document -> !ABOUT_HOSTS.contains(String.valueOf(document.file().getFileName())))
           .filter(document -> !document.file().endsWith(UPGRADE))
           .filter(document -> !document.file().endsWith("manual/" + FILES))

@@ -30,10 +30,6 @@ class FioVerifiesOurExportIT {
     return ServedPool.in(folder);
   }
 
-  int mibPerConnection() {
-    return 32;
-  }
-
   @BeforeEach
   void serve() throws IOException {
     served = serveIn(directory);
@@ -56,7 +52,7 @@ class FioVerifiesOurExportIT {
         "--numjobs=4",
         "--size=64m",
         "--offset_increment=64m",
-        "--io_size=%dm".formatted(mibPerConnection()),
+        "--io_size=32m",
         "--verify=crc32c",
         "--do_verify=1",
         "--verify_fatal=1",

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,16 +34,19 @@ class PackagesIT {
 
   @TempDir private static Path scratch;
 
-  private static Path dist = Path.of("");
-
-  @BeforeAll
-  static void makeThem() {
-    dist = scratch.resolve("dist");
-    Tool.of(List.of(ROOT.resolve("packaging/dist").toString()))
-        .with("JAVA_HOME", System.getProperty("java.home"))
-        .within(Timeouts.LONG_JOB)
-        .run(dist)
-        .expectSuccess();
+  /// The folder of the packages. Their caches take minutes to make, so only the nightly check and
+  /// nightly tests have them.
+  private static Path dist(boolean withCaches) {
+    var folder = scratch.resolve(withCaches ? "dist" : "quick");
+    if (Files.notExists(folder)) {
+      var dist = ROOT.resolve("packaging/dist").toString();
+      Tool.of(withCaches ? List.of(dist) : List.of(dist, "--quick"))
+          .with("JAVA_HOME", System.getProperty("java.home"))
+          .within(Timeouts.LONG_JOB)
+          .run(folder)
+          .expectSuccess();
+    }
+    return folder;
   }
 
   /// Runs what follows in another root folder, with mounts that end with it.
@@ -63,7 +65,11 @@ class PackagesIT {
   }
 
   private static Path made(String glob) throws IOException {
-    try (var files = Files.newDirectoryStream(dist, glob)) {
+    return find(dist(Boolean.getBoolean("nightly")), glob);
+  }
+
+  private static Path find(Path folder, String glob) throws IOException {
+    try (var files = Files.newDirectoryStream(folder, glob)) {
       return files.iterator().next();
     }
   }
@@ -80,8 +86,16 @@ class PackagesIT {
         Tool.of(List.of("env", "-i", "PATH=/usr/bin:/bin", home.resolve("bin/lumeo").toString()));
     assertThat(bare.run("--version").expectSuccess().stdout()).startsWith("lumeo ");
     serves(bare, scratch.resolve("served by the archive"));
+  }
 
-    // The cache of classes is refused where it does not fit, and then this fails.
+  /// A cache of classes is refused where it does not fit, and then this fails.
+  @Nightly
+  @Test
+  void theCacheOfTheArchiveFitsWhereItIsUnpacked() throws IOException {
+    var home = Files.createDirectory(scratch.resolve("another place"));
+    Tool.named("tar")
+        .run("-xf", find(dist(true), "lumeo-*.tar.gz"), "--strip-components=1", "-C", home)
+        .expectSuccess();
     var strict = Tool.of(List.of(home.resolve("runtime/bin/java").toString()));
     try (var caches = Files.newDirectoryStream(home, "server-*.aot")) {
       strict
@@ -153,7 +167,7 @@ class PackagesIT {
   void thePackageInstallsItsServicesRunAndPoolsAreLeftAlone() throws IOException {
     var tree = scratch.resolve("debian");
     BootedDebian.install(tree, "adduser,systemd");
-    Files.copy(made("*.deb"), tree.resolve("lumeo.deb"));
+    Files.copy(find(dist(true), "*.deb"), tree.resolve("lumeo.deb"));
     script(tree.resolve("usr/sbin/lvm"), LVM);
 
     try (var debian = BootedDebian.boot(tree)) {

@@ -2,6 +2,7 @@ package io.lumeo.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,6 +41,14 @@ class ExamTest {
         .forEach(row -> known.put(row.group(1), Long.valueOf(row.group(2))));
   }
 
+  /// Who changes a line that a fault is planted in learns it at once, and not at night.
+  @ParameterizedTest(name = "{0}")
+  @FieldSource("io.lumeo.simulation.PlantedFaults#ALL")
+  void aPlantedFaultStillFitsTheSource(PlantedFault fault) throws IOException {
+    assertThat(fault.sources()).isNotEmpty();
+  }
+
+  @Nightly
   @ParameterizedTest(name = "{0}")
   @FieldSource("io.lumeo.simulation.PlantedFaults#ALL")
   void aPlantedFaultIsFound(PlantedFault fault) throws IOException, ReflectiveOperationException {

@@ -7,14 +7,12 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringWriter;
 import java.net.URI;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import javax.tools.FileObject;
 import javax.tools.ForwardingJavaFileManager;
 import javax.tools.JavaCompiler;
@@ -39,12 +37,7 @@ final class Mutant extends ClassLoader {
   Mutant(PlantedFault fault) throws IOException {
     super(Mutant.class.getClassLoader());
     history = fault.history();
-    var sources = new TreeMap<String, String>();
-    for (var edit : fault.edits()) {
-      var source = sources.getOrDefault(edit.className(), Files.readString(edit.file()));
-      sources.put(edit.className(), edit.applyTo(source));
-    }
-    compile(sources);
+    compile(fault.sources());
   }
 
   /// The promise that the history of a seed finds broken, if any.

@@ -1,8 +1,12 @@
 package io.lumeo.simulation;
 
 import io.lumeo.testing.Repository;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -41,6 +45,18 @@ record PlantedFault(String name, String rule, List<Edit> edits) {
       }
       return matcher.replaceFirst(Matcher.quoteReplacement(replacement));
     }
+  }
+
+  /// The changed sources by the names of their classes.
+  ///
+  /// @throws AssertionError if an edit no longer fits
+  Map<String, String> sources() throws IOException {
+    var sources = new TreeMap<String, String>();
+    for (var edit : edits) {
+      var source = sources.getOrDefault(edit.className(), Files.readString(edit.file()));
+      sources.put(edit.className(), edit.applyTo(source));
+    }
+    return sources;
   }
 
   /// The class whose histories are to find it.

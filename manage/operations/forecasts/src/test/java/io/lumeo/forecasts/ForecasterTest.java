@@ -3,6 +3,7 @@ package io.lumeo.forecasts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.SeededTest;
 import java.time.Duration;
 import java.time.Instant;
@@ -192,6 +193,7 @@ class ForecasterTest {
     assertThat(forecast.at(Shape.at(5000))).isEqualTo(forecast.at(Shape.at(120 + 731)));
   }
 
+  @Nightly
   @Test
   void aThousandSeriesAreForecastInSeconds() {
     var histories = new ArrayList<List<Sample>>();

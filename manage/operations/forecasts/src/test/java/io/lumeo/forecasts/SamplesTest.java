@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -307,6 +308,7 @@ class SamplesTest {
   }
 
   /// The agent may spend 36 seconds of an hour, 1 %, on everything it does for a thousand volumes.
+  @Nightly
   @Test
   void anHourOfAThousandVolumesIsCheap() {
     var start = processorTime();
