@@ -62,6 +62,7 @@ public final class CephDriver implements StorageDriver {
         new CephClient(settings.commands(), settings),
         settings.inspector(host),
         state,
+        Machine.here(),
         clock);
   }
 
@@ -78,6 +79,11 @@ public final class CephDriver implements StorageDriver {
       VolumeInspector inspector)
       throws StorageFailure {
     return new CephSystem(
-        name, new CephClient(host, CephSettings.of(name, options)), inspector, state, clock);
+        name,
+        new CephClient(host, CephSettings.of(name, options)),
+        inspector,
+        state,
+        Machine.here(),
+        clock);
   }
 }

@@ -55,6 +55,9 @@ final class CephReader {
   /// Their ids.
   private final Facts dataPools;
 
+  /// When a manager last answered.
+  private volatile Map<Long, Figures.Space> lastSpaces = Map.of();
+
   /// @param folder where [Facts] are kept
   CephReader(CephClient client, Path folder) {
     this.client = client;
@@ -73,18 +76,26 @@ final class CephReader {
     var host = client.ahead(List.of(df, health));
     var checks = host.ask(health);
     var figures = Figures.of(host.ask(df), checks);
-    if (checks.at("checks").at("MGR_DOWN").isThere()) {
-      return figures;
+    var sums = checks.at("checks").at("MGR_DOWN").isThere() ? Optional.<Answer>empty() : sums();
+    if (sums.isPresent()) {
+      lastSpaces = figures.with(sums.get()).spaces();
     }
+    // Another measure in between would look like a drop, and then like a surge.
+    var spaces = new HashMap<>(figures.spaces());
+    spaces.putAll(lastSpaces);
+    return new Figures(spaces, figures.checks());
+  }
+
+  /// Empty if no manager answers, or the user has no rights there.
+  private Optional<Answer> sums() throws StorageFailure {
+    var query = CephClient.query(client.ceph("pg", "dump", "pools")).within(MANAGER);
     try {
-      var sums = CephClient.query(client.ceph("pg", "dump", "pools")).within(MANAGER);
-      var result = client.run(sums);
-      // It is refused to a user without rights on the manager.
+      var result = client.run(query);
       return result.succeeded()
-          ? figures.with(Answer.parse("ceph", client.output(sums, result)))
-          : figures;
+          ? Optional.of(Answer.parse("ceph", client.output(query, result)))
+          : Optional.empty();
     } catch (TimedOut _) {
-      return figures; // the monitors' own are right while all replicas are up
+      return Optional.empty();
     }
   }
 
@@ -162,6 +173,20 @@ final class CephReader {
       }
     }
     return Listing.of(namespace, images, labels, List.of(), Set.of());
+  }
+
+  /// Just these items of a listing, as they are now. Of one that `rbd` does not find by its name,
+  /// only the label is new.
+  Listing readAgain(OsdMap map, Listing seen, List<Item> items) throws StorageFailure {
+    var namespace = seen.namespace();
+    var paths = items.stream().filter(Item::isFoundByPath).map(Item::path).toList();
+    var all = new ArrayList<>(read(map, namespace, paths).all());
+    for (var item : items) {
+      if (!item.isFoundByPath()) {
+        all.add(new Item(namespace, item.image(), item.snapshot(), label(namespace, item.key())));
+      }
+    }
+    return new Listing(namespace, all, List.of(), seen.unreadable(), seen.isNameBeside());
   }
 
   private Label label(Namespace namespace, String key) throws StorageFailure {

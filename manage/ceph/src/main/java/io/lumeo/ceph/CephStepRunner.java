@@ -10,6 +10,7 @@ import io.lumeo.storage.StepFailed;
 import io.lumeo.storage.StepRunner;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
+import io.lumeo.storage.StorageFailure.TimedOut;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,7 +22,6 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Runs the steps of one plan. For one thread.
 ///
@@ -32,11 +32,15 @@ final class CephStepRunner implements StepRunner<Step> {
   /// A little longer than the limit in the step itself.
   private static final Duration AT_ONCE = Duration.ofMinutes(1);
 
+  /// How often a step's images are read, at most, to have read them under a fresh lease.
+  private static final int READINGS = 3;
+
   private final CephClient client;
   private final CephReader reader;
-  private final Source source;
+  private final Directory directory;
+  private final OsdMap map;
   private final Draft<Step> draft;
-  private final @Nullable Lease lease;
+  private final List<Lease> leases;
   private final boolean isResumed;
   private final List<String> effects = new ArrayList<>();
 
@@ -45,26 +49,23 @@ final class CephStepRunner implements StepRunner<Step> {
 
   private boolean isStale;
 
-  /// Lists a namespace whole.
-  interface Source {
-    Listing list(Namespace namespace) throws StorageFailure;
-  }
-
   /// @param seen what was read of the namespaces of the plan under its locks
-  /// @param lease null if the plan needs none
+  /// @param leases none if the plan needs none
   CephStepRunner(
       CephClient client,
       CephReader reader,
-      Source source,
+      Directory directory,
+      OsdMap map,
       List<Listing> seen,
       Draft<Step> draft,
-      @Nullable Lease lease,
+      List<Lease> leases,
       boolean isResumed) {
     this.client = client;
     this.reader = reader;
-    this.source = source;
+    this.directory = directory;
+    this.map = map;
     this.draft = draft;
-    this.lease = lease;
+    this.leases = leases;
     this.isResumed = isResumed;
     this.isStale = isResumed;
     seen.forEach(listing -> listings.put(listing.namespace().uuid(), listing));
@@ -73,8 +74,59 @@ final class CephStepRunner implements StepRunner<Step> {
   @Override
   public void look() throws StorageFailure {
     for (var entry : listings.entrySet()) {
-      entry.setValue(source.list(entry.getValue().namespace()));
+      entry.setValue(directory.list(map, entry.getValue().namespace()));
     }
+  }
+
+  /// After a [#look], which may have outlasted the leases: reads just what a step is about, until
+  /// they are still fresh afterwards. No other Lumeo changes that before the step has begun.
+  private void confirm(Step step) throws StorageFailure {
+    var seen =
+        step.targets().stream().map(Step.Target::namespace).distinct().map(this::listing).toList();
+    var items = concerned(step);
+    for (int reading = 0; reading < READINGS; reading++) {
+      for (var listing : seen) {
+        var own = items.stream().filter(it -> it.namespace().equals(listing.namespace())).toList();
+        listings.put(listing.namespace().uuid(), reader.readAgain(map, listing, own));
+      }
+      if (!renew()) {
+        return;
+      }
+    }
+    throw new TimedOut(
+        "Ceph answers too slowly to change '%s' under a lock; try again".formatted(step.path()));
+  }
+
+  /// What is there of what a step makes or changes.
+  private List<Item> concerned(Step step) {
+    if (!step.key().isEmpty()) {
+      return find(step).stream().toList();
+    }
+    var items = new ArrayList<Item>();
+    step.targets().forEach(it -> listing(it.namespace()).byPath(it.path()).ifPresent(items::add));
+    if (step.action() == Step.Action.RENAME) {
+      published(step).ifPresent(items::add);
+    }
+    return items;
+  }
+
+  /// What has the name that this plan gives, unless it is another's.
+  private Optional<Item> published(Step rename) {
+    var uuids =
+        draft.steps().stream()
+            .filter(it -> it.action() == Step.Action.LABEL && it.targets().equals(rename.targets()))
+            .flatMap(it -> Label.of(it.value()).map(Label::uuid).stream())
+            .toList();
+    return listing(rename).byPath(rename.value()).filter(it -> uuids.contains(it.uuid()));
+  }
+
+  /// Whether a lease had to be taken anew.
+  private boolean renew() throws StorageFailure {
+    boolean wasOld = false;
+    for (var lease : leases) {
+      wasOld |= lease.renew();
+    }
+    return wasOld;
   }
 
   private Listing listing(String namespace) {
@@ -115,7 +167,7 @@ final class CephStepRunner implements StepRunner<Step> {
       case LABEL -> item.filter(it -> Json.text(it.label()).equals(step.value())).isPresent();
       case RENAME ->
           step.key().isEmpty()
-              ? item.isEmpty() && listing(step).byPath(step.value()).isPresent()
+              ? item.isEmpty() && published(step).isPresent()
               : item.filter(it -> it.path().equals(step.value())).isPresent();
       case EXTEND, SHRINK ->
           item.filter(it -> it.sizeBytes() == Long.parseLong(step.value())).isPresent();
@@ -133,14 +185,8 @@ final class CephStepRunner implements StepRunner<Step> {
   @Override
   public boolean isToBeSeen(Step step) {
     return step.action() == Step.Action.SNAPSHOT_AT_ONCE
-        ? !taken(step).isEmpty()
+        ? !concerned(step).isEmpty()
         : isToBeEnded(step) || isDone(step);
-  }
-
-  private List<Step.Target> taken(Step step) {
-    return step.targets().stream()
-        .filter(it -> listing(it.namespace()).byPath(it.path()).isPresent())
-        .toList();
   }
 
   private Optional<Item> find(Step step) {
@@ -160,11 +206,12 @@ final class CephStepRunner implements StepRunner<Step> {
   /// Commands go by names, which may be another image's by now; and it may be held or in use.
   @Override
   public Optional<String> hindrance(Step step) throws StorageFailure {
-    isStale |= lease != null && lease.renew();
+    isStale |= renew();
     if (!isStale || step.key().isEmpty()) {
       return Optional.empty();
     }
     look();
+    confirm(step);
     var item =
         find(step)
             .filter(it -> step.action() == Step.Action.LABEL || it.path().equals(step.path()));
@@ -278,21 +325,18 @@ final class CephStepRunner implements StepRunner<Step> {
     }
   }
 
+  /// What the plan has made and somebody holds by now stays.
   @Override
   public void takeBack(Step step) throws StorageFailure {
-    if (lease != null && lease.renew()) {
-      look();
-      if (!isToBeSeen(step)) {
-        return;
+    confirm(step);
+    var free = concerned(step).stream().filter(it -> !OwnTags.isHeld(it.tags())).toList();
+    if (step.action() == Step.Action.SNAPSHOT_AT_ONCE) {
+      for (var snapshot : free) {
+        client.expectSuccess(
+            Command.of(Stream.concat(step.undo().stream(), Stream.of(snapshot.spec())).toList()));
       }
-    }
-    if (step.action() != Step.Action.SNAPSHOT_AT_ONCE) {
+    } else if (isToBeSeen(step) && (!step.key().isEmpty() || !free.isEmpty())) {
       client.expectSuccess(command(step, step.undo()));
-      return;
-    }
-    for (var target : taken(step)) {
-      client.expectSuccess(
-          Command.of(Stream.concat(step.undo().stream(), Stream.of(spec(target))).toList()));
     }
   }
 

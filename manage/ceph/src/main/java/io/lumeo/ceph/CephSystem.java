@@ -29,6 +29,7 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Symptoms;
 import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeInspector;
 import io.lumeo.storage.VolumeParts;
 import io.lumeo.storage.Words;
@@ -53,6 +54,9 @@ final class CephSystem implements StorageSystem {
   /// `ceph` takes a third of a second of a processor to start, and the manager's figures are
   /// seconds old anyway: [#usage] asks no more often.
   private static final Duration FIGURES_LAST = Duration.ofSeconds(30);
+
+  /// For so long the clone of another host's inspection is left to that.
+  private static final Duration OTHERS_INSPECT = Duration.ofDays(1);
 
   private final String name;
   private final CephClient client;
@@ -79,7 +83,12 @@ final class CephSystem implements StorageSystem {
 
   /// @param state the folder of journals, locks and [Facts]
   CephSystem(
-      String name, CephClient client, VolumeInspector host, Path state, InstantSource clock) {
+      String name,
+      CephClient client,
+      VolumeInspector host,
+      Path state,
+      Machine machine,
+      InstantSource clock) {
     this.name = name;
     this.client = client;
     this.reader = new CephReader(client, state.resolve("facts").resolve(name));
@@ -90,7 +99,7 @@ final class CephSystem implements StorageSystem {
     this.clones = new ServedClones(client, reader, host);
     this.journal = new PlanJournal<>(state.resolve("plans").resolve(name), Step.class);
     var folder = state.resolve("locks").resolve(name);
-    this.locks = new Locks(name, client, new ChangeLocks(folder), folder, clock);
+    this.locks = new Locks(name, client, new ChangeLocks(folder), folder, machine, clock);
     this.clock = clock;
   }
 
@@ -364,7 +373,7 @@ final class CephSystem implements StorageSystem {
   private Draft<Step> draft(
       Change change, PlanId id, OsdMap map, List<Listing> listings, Witness witness)
       throws StorageFailure {
-    var drafting = new Drafting(id, client, listings);
+    var drafting = new Drafting(id, client, locks.inspectorTag(), listings);
     new Planner(drafting, witness).plan(change);
     return drafting.finish(name, change, map.epoch());
   }
@@ -383,11 +392,11 @@ final class CephSystem implements StorageSystem {
     }
     return locks.holding(
         directory.namespaces(mapFor(plan.change()), Planner.subjects(plan.change())),
-        plan.change(),
-        lease -> run(plan, recentMap(), lease, progress));
+        Locks.needsLease(plan.change()),
+        leases -> run(plan, recentMap(), leases, progress));
   }
 
-  private Outcome run(Plan plan, OsdMap map, @Nullable Lease lease, Progress progress)
+  private Outcome run(Plan plan, OsdMap map, List<Lease> leases, Progress progress)
       throws StorageFailure {
     var again = draftAnew(plan.change(), new PlanId(plan.id()), map);
     var draft = again.draft();
@@ -399,8 +408,7 @@ final class CephSystem implements StorageSystem {
     }
     var entry = PlanEntry.begin(new Draft<>(plan, draft.volumes(), draft.steps()), clock.instant());
     var runner =
-        new CephStepRunner(
-            client, reader, it -> directory.list(map, it), again.listings(), draft, lease, false);
+        new CephStepRunner(client, reader, directory, map, again.listings(), draft, leases, false);
     var outcome = new PlanExecution<>(runner, journal, progress, entry).run();
     directory.follow(draft.steps());
     return outcome;
@@ -422,12 +430,25 @@ final class CephSystem implements StorageSystem {
         }
       }
     }
-    if (seen.volumes().stream().anyMatch(volume -> volume.tags().contains(OwnTags.VERIFY))) {
+    var purges =
+        seen.volumes().stream()
+            .filter(this::mayBeLeftOver)
+            .map(it -> new Change.Purge(it.uuid()))
+            .toList();
+    if (!purges.isEmpty()) {
       inspections().leftovers().stream()
+          .filter(left -> purges.contains(left.plan().change()))
           .filter(left -> all.stream().noneMatch(it -> it.plan().id().equals(left.plan().id())))
           .forEach(all::add);
     }
     return all;
+  }
+
+  private boolean mayBeLeftOver(Volume clone) {
+    var made = clone.createdAt();
+    return clone.tags().contains(OwnTags.VERIFY)
+        && (clone.tags().contains(locks.inspectorTag())
+            || (made != null && made.plus(OTHERS_INSPECT).isBefore(clock.instant())));
   }
 
   @Override
@@ -464,8 +485,8 @@ final class CephSystem implements StorageSystem {
             .toList();
     return locks.holding(
         directory.namespaces(map, uuids),
-        plan.change(),
-        lease -> {
+        true,
+        leases -> {
           var entry = journal.unfinished(plan.id());
           if (entry.isEmpty()) {
             return Outcome.ended(plan.id());
@@ -474,10 +495,11 @@ final class CephSystem implements StorageSystem {
               new CephStepRunner(
                   client,
                   reader,
-                  it -> directory.list(map, it),
+                  directory,
+                  map,
                   directory.list(map, uuids),
                   entry.get().draft(),
-                  lease,
+                  leases,
                   true);
           return ending.of(new PlanExecution<>(runner, journal, progress, entry.get()));
         });

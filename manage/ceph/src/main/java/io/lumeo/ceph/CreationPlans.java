@@ -10,6 +10,7 @@ import io.lumeo.storage.Words;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -143,6 +144,9 @@ record CreationPlans(Drafting draft, Witness witness) {
     var source = draft.usable(change.source());
     var label = draft.newLabel(change.name(), change.tags(), source.uuid());
     label.tags().add(OwnTags.CLONE);
+    if (PoolInspections.isOfInspection(change)) {
+      label.tags().add(draft.inspectorTag());
+    }
     var path = draft.temporaryName();
     if (source.isSnapshot()) {
       share(source, source.spec(), path, change.name());
@@ -167,14 +171,19 @@ record CreationPlans(Drafting draft, Witness witness) {
     draft.expect("a writable clone '%s' of '%s'", change.name(), source.name());
   }
 
-  /// Clones of format 2 need no protected parent. Ceph does not pass a data pool on by itself.
+  /// Clones of format 2 need no protected parent. By itself Ceph would give one the default data
+  /// pool.
   private void share(Item source, String from, String path, String name) {
-    var line = new ArrayList<>(draft.client().rbd("clone", "--rbd-default-clone-format=2"));
-    var dataPool = source.image().dataPool();
-    if (dataPool != null) {
-      line.add("--data-pool=" + dataPool.name());
-    }
-    line.addAll(List.of(from, draft.spec(path)));
+    var dataPool = Objects.requireNonNullElse(source.image().dataPool(), source.namespace().pool());
+    var line =
+        draft
+            .client()
+            .rbd(
+                "clone",
+                "--rbd-default-clone-format=2",
+                "--data-pool=" + dataPool.name(),
+                from,
+                draft.spec(path));
     draft.make("clone '%s' as '%s'".formatted(source.name(), name), path, line);
   }
 

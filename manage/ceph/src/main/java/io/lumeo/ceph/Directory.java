@@ -31,8 +31,9 @@ final class Directory {
   /// @param label its [Label#name]
   private record Place(String path, @Nullable String label) {
     static Place of(Item item) {
-      boolean isFound = item.isAddressable() && !item.image().inCephsTrash();
-      return isFound ? new Place(item.path(), item.label().name()) : new Place("", null);
+      return item.isFoundByPath()
+          ? new Place(item.path(), item.label().name())
+          : new Place("", null);
     }
 
     String name() {

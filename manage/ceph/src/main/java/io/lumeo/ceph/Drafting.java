@@ -43,6 +43,7 @@ final class Drafting {
 
   /// What all namespaces of a plan write on.
   private static final class Sheet {
+    final String inspectorTag;
     final List<Listing> listings;
     final List<String> preconditions = new ArrayList<>();
     final List<Plan.Step> shown = new ArrayList<>();
@@ -54,14 +55,15 @@ final class Drafting {
     final List<Item> touched = new ArrayList<>();
     int temporaryNames;
 
-    Sheet(List<Listing> listings) {
+    Sheet(String inspectorTag, List<Listing> listings) {
+      this.inspectorTag = inspectorTag;
       this.listings = listings;
     }
   }
 
   /// @param listings that of the plan's own namespace first
-  Drafting(PlanId id, CephClient client, List<Listing> listings) {
-    this(id, client, listings.getFirst(), new Sheet(listings));
+  Drafting(PlanId id, CephClient client, String inspectorTag, List<Listing> listings) {
+    this(id, client, listings.getFirst(), new Sheet(inspectorTag, listings));
   }
 
   private Drafting(PlanId id, CephClient client, Listing listing, Sheet sheet) {
@@ -83,6 +85,11 @@ final class Drafting {
 
   CephClient client() {
     return client;
+  }
+
+  /// See [Locks#inspectorTag].
+  String inspectorTag() {
+    return sheet.inspectorTag;
   }
 
   Listing listing() {

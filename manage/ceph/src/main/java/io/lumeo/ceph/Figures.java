@@ -23,9 +23,10 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
   /// Of one of Ceph's sentences, which may name many daemons.
   private static final int LONGEST_WORDS = 300;
 
-  /// @param storedBytes the sizes of its objects, without replicas, as a quota counts them
+  /// @param storedBytes what clients have written, without replicas
+  /// @param countedBytes the sizes of its objects with their holes, as a quota counts them
   /// @param availableBytes what they can write before the first OSD is full
-  record Space(long storedBytes, long availableBytes, long objects) {}
+  record Space(long storedBytes, long countedBytes, long availableBytes, long objects) {}
 
   /// One of Ceph's health checks, in its own words.
   record Check(String code, String summary, List<String> details) {}
@@ -37,6 +38,7 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
       spaces.put(
           pool.at("id").whole(),
           new Space(
+              stats.at("stored").whole(),
               stats.at("stored").whole(),
               stats.at("max_avail").whole(),
               stats.at("objects").whole()));
@@ -67,31 +69,36 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
     for (var pool : sums.at("pool_stats").each()) {
       var sum = pool.at("stat_sum");
       long copies = sum.at("num_object_copies").whole();
-      double up = copies <= 0 ? 1 : 1 - sum.at("num_objects_degraded").fraction() / copies;
+      double up =
+          copies <= 0
+              ? 1
+              : Math.clamp(1 - sum.at("num_objects_degraded").fraction() / copies, 0, 1);
       long bytes = Math.max(0, sum.at("num_bytes").whole());
       steady.computeIfPresent(
           pool.at("poolid").whole(),
           (_, space) ->
               new Space(
+                  Math.round(space.storedBytes() * up),
                   bytes,
-                  Math.round(space.availableBytes() * Math.clamp(up, 0, 1)),
+                  Math.round(space.availableBytes() * up),
                   space.objects()));
     }
     return new Figures(steady, checks);
   }
 
-  /// A pool is as large as its quota, or as what it holds and can still take if that is less. A
+  /// A pool is as large as its quota, or as what it holds and can still take if that ends first. A
   /// quota of objects limits what it can still take.
   Usage usage(OsdMap.RadosPool pool) {
-    var space = spaces.getOrDefault(pool.id(), new Space(0, 0, 0));
+    var space = spaces.getOrDefault(pool.id(), new Space(0, 0, 0, 0));
     long freeBytes = space.availableBytes();
     long freeObjects = Math.max(0, pool.quotaObjects() - space.objects());
     if (pool.quotaObjects() > 0 && freeObjects <= freeBytes / OBJECT_BYTES) {
       freeBytes = freeObjects * OBJECT_BYTES;
     }
-    long room = space.storedBytes() + freeBytes;
-    long size = pool.quotaBytes() > 0 ? Math.min(pool.quotaBytes(), room) : room;
-    return new Usage(size, Math.min(size, space.storedBytes()));
+    long quota = pool.quotaBytes();
+    return quota > 0 && quota - space.countedBytes() <= freeBytes
+        ? new Usage(quota, Math.min(quota, space.countedBytes()))
+        : new Usage(space.storedBytes() + freeBytes, space.storedBytes());
   }
 
   Health health(OsdMap.RadosPool pool) {

@@ -60,6 +60,10 @@ record Item(Namespace namespace, Image image, Image.@Nullable Snapshot snapshot,
     return (image.name() + (snapshot == null ? "" : snapshot.name())).matches("[^/@\\p{Cntrl}]+");
   }
 
+  boolean isFoundByPath() {
+    return isAddressable() && !image.inCephsTrash();
+  }
+
   boolean isSnapshot() {
     return snapshot != null;
   }

@@ -29,7 +29,7 @@ final class Lease implements AutoCloseable {
   private final InstantSource clock;
   private Instant takenAt = Instant.MIN;
 
-  /// @param cookie the same for all processes of one state folder, and for no other
+  /// @param cookie the same for all processes of one state folder on one machine, and for no other
   /// @param patience how long another is waited for
   record Holder(String cookie, Duration patience) {}
 

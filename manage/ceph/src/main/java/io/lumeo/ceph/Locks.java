@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.Sha256;
 import io.lumeo.storage.StateFiles;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
@@ -12,46 +13,55 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /// One change at a time in a namespace: by files among the processes of one state folder, and by a
 /// [Lease] among hosts. Safe for use by several threads.
 ///
 /// @param folder that of `local`
 record Locks(
-    String system, CephClient client, ChangeLocks local, Path folder, InstantSource clock) {
+    String system,
+    CephClient client,
+    ChangeLocks local,
+    Path folder,
+    Machine machine,
+    InstantSource clock) {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   interface Work<T> {
-    T run(@Nullable Lease lease) throws StorageFailure;
+    T run(List<Lease> leases) throws StorageFailure;
   }
 
-  /// @param namespaces those of the change, that of its plan first
-  <T> T holding(List<Namespace> namespaces, Change change, Work<T> work) throws StorageFailure {
-    var own = namespaces.getFirst();
-    return holding(
-        namespaces.stream().map(Namespace::uuid).sorted().toList(),
-        _ -> {
-          try (var lease = needsLease(own, change) ? lease(own) : null) {
-            return work.run(lease);
-          }
-        });
-  }
-
-  private <T> T holding(List<String> uuids, Work<T> work) throws StorageFailure {
-    if (uuids.isEmpty()) {
-      return work.run(null);
+  /// In a full pool nobody writes labels, and taking a lease would wait.
+  ///
+  /// @param amongHosts whether to take leases
+  <T> T holding(List<Namespace> namespaces, boolean amongHosts, Work<T> work)
+      throws StorageFailure {
+    if (namespaces.isEmpty()) {
+      return work.run(List.of());
     }
-    try (var _ = local.take(uuids.getFirst(), system)) {
-      return holding(uuids.subList(1, uuids.size()), work);
+    var first = Collections.min(namespaces, Comparator.comparing(Namespace::uuid));
+    try (var _ = local.take(first.uuid(), system);
+        var lease = amongHosts && !first.pool().isFull() ? lease(first) : null) {
+      return holding(
+          namespaces.stream().filter(it -> !it.equals(first)).toList(),
+          amongHosts,
+          others -> work.run(Stream.concat(Stream.ofNullable(lease), others.stream()).toList()));
     }
   }
 
-  /// What only adds writes labels that nobody else has. In a full pool nobody writes any, and
-  /// taking a lock would wait.
-  private static boolean needsLease(Namespace namespace, Change change) {
+  /// The tag of the clones that this Lumeo looks into. Only it knows whether it still does.
+  String inspectorTag() {
+    return "lumeo.inspector="
+        + Sha256.hex(machine.identity() + folder.toAbsolutePath().normalize()).substring(0, 16);
+  }
+
+  /// Whether a new plan needs them: what only adds writes labels that nobody else has.
+  static boolean needsLease(Change change) {
     return switch (change) {
       case Change.CreateVolume _,
           Change.CreateSnapshot _,
@@ -59,7 +69,7 @@ record Locks(
           Change.CreateClone _,
           Change.ExtendPoolData _ ->
           false;
-      default -> !namespace.pool().isFull();
+      default -> true;
     };
   }
 
@@ -75,7 +85,7 @@ record Locks(
         cookie = UUID.randomUUID().toString();
         StateFiles.write(file, cookie);
       }
-      return cookie;
+      return Sha256.hex(cookie + machine.identity() + machine.boot());
     } catch (IOException e) {
       throw new CommandFailed(
           "cannot lock %s by %s: %s; check that the state folder is there and writable"

@@ -168,7 +168,7 @@ record Look(
                     .formatted(
                         client.typed(
                             "ceph", "osd", "pool", "set-quota", pool.name(), "max_bytes", "SIZE")));
-    var can = EnumSet.of(Capability.THIN_SNAPSHOT);
+    var can = EnumSet.of(Capability.THIN_SNAPSHOT, Capability.SNAPSHOTS_AT_ONCE);
     if (pool.quotaBytes() > 0 && namespace.name().isEmpty()) {
       can.add(Capability.EXTEND_DATA);
     }

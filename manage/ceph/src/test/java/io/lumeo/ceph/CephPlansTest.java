@@ -464,6 +464,28 @@ class CephPlansTest {
         .hasMessageContaining("was changed since");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"held", "held under its first name", "another's"})
+  void anUndoLeavesASnapshotThatIs(String whose) throws StorageFailure {
+    // Two snapshots, a comparison, then for each its key (two), its label and its name.
+    var change = snapshotsOf(db, ceph.create(pool, "log"));
+    assertThat(isCut(change, whose.contains("first") ? 7 : 8)).isTrue();
+    var made = ceph.system().outline().snapshotsOf(db).getLast();
+    assertThat(made.name().equals("at-once-0")).isEqualTo(!whose.contains("first"));
+    if (whose.startsWith("held")) {
+      ceph.apply(new Change.SetTags(made.uuid(), tags(OwnTags.hold("audit")), tags()));
+    } else {
+      ceph.rbd("snap", "rm", "rbd/db@at-once-0");
+      ceph.rbd("snap", "create", "rbd/db@at-once-0");
+    }
+    host.before =
+        line -> assertThat(!line.contains("rm") || host.locks.containsKey("rbd")).isTrue();
+
+    ceph.system().undo(ceph.system().unfinished().getFirst(), Progress.none());
+
+    assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday", "db@" + made.name(), "log");
+  }
+
   @Test
   void aLateUndoErasesNoHold() throws StorageFailure {
     assertThat(isCut(new Change.SetTags(monday, tags("a", Item.PROTECTED), tags()), 1)).isTrue();

@@ -67,7 +67,12 @@ class DataPoolsTest {
   void aCloneTakesTheSpaceThatItsSourceTakes() throws StorageFailure {
     var clone = ceph.make(new Change.CreateClone(db, "twin", true, tags()), db);
 
+    var plain = ceph.create(ceph.pool("rbd"), "plain");
+    host.rbd.defaultDataPool = "ec";
+    var other = ceph.make(new Change.CreateClone(plain, "plain-twin", true, tags()), plain);
+
     assertThat(ceph.volume(clone).dataPool()).isEqualTo(ceph.pool("ec"));
+    assertThat(ceph.volume(other).dataPool()).isEqualTo(ceph.pool("rbd"));
   }
 
   @Test

@@ -159,6 +159,18 @@ class LookingTest {
   }
 
   @Test
+  void onlyAQuotaCountsHolesAndGoesOnDoingSoWithoutAManager() throws StorageFailure {
+    host.rbd.holeBytes = 4 * MIB;
+    assertThat(ceph.system().outline().pools().getFirst().data().usedBytes()).isEqualTo(MIB);
+    host.rbd.quotaBytes = 8 * MIB;
+    assertThat(ceph.system().outline().pools().getFirst().data().usedBytes()).isEqualTo(5 * MIB);
+
+    warn("MGR_DOWN", "no active mgr", false);
+
+    assertThat(ceph.system().outline().pools().getFirst().data().usedBytes()).isEqualTo(5 * MIB);
+  }
+
+  @Test
   void noLookNeedsAManager() throws StorageFailure {
     var denied = inventoryWhere("pg", ScriptedCommands.failure(13, "Error EACCES: access denied"));
     assertThat(denied.pools().getFirst().data().usedBytes()).isEqualTo(MIB);

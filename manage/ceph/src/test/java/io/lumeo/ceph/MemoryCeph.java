@@ -84,6 +84,7 @@ final class MemoryCeph implements Commands {
     int replicas = 3;
     long quotaBytes;
     long quotaObjects;
+    long holeBytes;
     long storedBytes = 1 << 20;
     String defaultDataPool = "";
   }
@@ -335,7 +336,7 @@ final class MemoryCeph implements Commands {
                       "stat_sum",
                       Map.of(
                           "num_bytes",
-                          pool.storedBytes,
+                          pool.storedBytes + pool.holeBytes,
                           "num_object_copies",
                           30,
                           "num_objects_degraded",
@@ -704,7 +705,7 @@ final class MemoryCeph implements Commands {
     if (!image.parent.isEmpty()) {
       info.put("parent", parent(image));
     }
-    if (!image.dataPool.isEmpty()) {
+    if (!image.dataPool.isEmpty() && !image.namespace.equals(image.dataPool)) {
       info.put("data_pool", image.dataPool);
     }
     return info;

@@ -4,6 +4,7 @@ import static io.lumeo.ceph.Client.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
@@ -15,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -100,6 +102,52 @@ class TwoHostsTest {
   }
 
   @Test
+  void aListingThatOutlastedTheLockIsNotBelieved() throws StorageFailure {
+    var hasListed = new AtomicBoolean();
+    host.before =
+        line -> {
+          if (line.contains("rollback") || line.contains("listomapvals")) {
+            now = now.plusSeconds(3600);
+            host.locks.clear();
+            hasListed.set(line.contains("listomapvals"));
+          } else if (line.contains("lock") && hasListed.getAndSet(false)) {
+            holdMonday(); // at the last moment at which another host can
+          }
+        };
+
+    assertThatThrownBy(() -> here.apply(new Change.RollBack(db, monday, false, null)))
+        .hasMessageContaining("is held now");
+
+    assertThat(here.paths("rbd")).contains("db@monday");
+  }
+
+  @Test
+  void theCloneOfAnotherHostsInspectionIsLeftToItForADay() throws StorageFailure {
+    here.apply(new Change.CreateClone(monday, "lumeo-verify-1", true, tags(OwnTags.VERIFY)));
+    var there = open("there").system();
+
+    assertThat(here.system().unfinished()).hasSize(1);
+    assertThat(there.unfinished()).isEmpty();
+    assertThat(cloneOfHere().system().unfinished()).isEmpty();
+    now = now.plusSeconds(25 * 3600);
+    assertThat(there.unfinished()).hasSize(1);
+  }
+
+  /// Another machine with the same state folder.
+  private Client cloneOfHere() {
+    var machine = new Machine("twin", "boot");
+    return new Client(
+        new CephSystem(
+            "ceph",
+            here.other(),
+            FileSystemInspector.NONE,
+            folder.resolve("here"),
+            machine,
+            () -> now),
+        here.other());
+  }
+
+  @Test
   void noCookieIsWrittenThroughALink() throws Exception {
     var precious = Files.writeString(folder.resolve("precious"), "as it was");
     Files.createSymbolicLink(
@@ -123,8 +171,11 @@ class TwoHostsTest {
     here.apply(new Change.SetTags(db, tags("a"), tags()));
     open("here").apply(new Change.SetTags(db, tags("b"), tags()));
     open("there").apply(new Change.SetTags(db, tags("c"), tags()));
+    cloneOfHere().apply(new Change.SetTags(db, tags("d"), tags()));
 
-    assertThat(cookies.getFirst()).isEqualTo(cookies.get(1)).isNotEqualTo(cookies.get(2));
+    assertThat(cookies.getFirst())
+        .isEqualTo(cookies.get(1))
+        .isNotIn(cookies.get(2), cookies.get(3));
     assertThat(here.volume(db).tags()).contains("a", "b", "c");
   }
 }

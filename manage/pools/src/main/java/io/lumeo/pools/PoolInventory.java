@@ -146,6 +146,7 @@ final class PoolInventory {
     var can =
         EnumSet.of(
             Capability.THIN_SNAPSHOT,
+            Capability.SNAPSHOTS_AT_ONCE,
             Capability.EXTEND_DATA,
             Capability.EXTEND_METADATA,
             Capability.QUOTA,

@@ -33,5 +33,7 @@ public enum Capability {
   /// The system can say what the volume costs and what would change that.
   EXPLAIN,
   /// The pool lies on several nodes, which can be listed and administered.
-  NODES
+  NODES,
+  /// Volumes of all pools of the system that have this can be snapshotted at one instant.
+  SNAPSHOTS_AT_ONCE
 }

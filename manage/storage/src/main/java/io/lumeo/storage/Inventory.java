@@ -78,6 +78,11 @@ public record Inventory(
         .flatMap(pool -> pool(Objects.requireNonNullElse(pool.traits().dataPool(), pool.uuid())));
   }
 
+  /// The volumes and snapshots that take the space of a pool, wherever they have their names.
+  public List<Volume> drawingFrom(Pool pool) {
+    return volumes.stream().filter(volume -> volume.dataPool().equals(pool.uuid())).toList();
+  }
+
   /// The volume with this uuid, or this `pool/name`: the name of its pool, or of the pool that one
   /// draws from.
   public Optional<Volume> volume(String nameOrUuid) {

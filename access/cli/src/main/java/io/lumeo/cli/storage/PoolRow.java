@@ -75,7 +75,8 @@ public record PoolRow(
         live.size() - snapshots,
         snapshots,
         all.size() - live.size(),
-        all.stream().mapToDouble(Volume::sizeBytes).sum() / Math.max(1, data.sizeBytes()),
+        names.inventory().drawingFrom(pool).stream().mapToDouble(Volume::sizeBytes).sum()
+            / Math.max(1, data.sizeBytes()),
         pool.uuid());
   }
 

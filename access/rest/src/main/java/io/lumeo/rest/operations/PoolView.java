@@ -58,9 +58,7 @@ public record PoolView(
 
   static PoolView of(Inventory inventory, Pool pool, StatusBoard statuses) {
     var metadata = pool.metadata();
-
-    var volumes =
-        inventory.volumes().stream().filter(volume -> volume.pool().equals(pool.uuid())).toList();
+    var volumes = inventory.drawingFrom(pool);
     return new PoolView(
         pool.name(),
         inventory.nameOf(pool),

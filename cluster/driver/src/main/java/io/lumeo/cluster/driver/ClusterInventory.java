@@ -98,7 +98,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         null,
         new TreeSet<>(),
         ClusterTroubles.of(status).health(),
-        EnumSet.of(Capability.THIN_SNAPSHOT, Capability.NODES));
+        EnumSet.of(Capability.THIN_SNAPSHOT, Capability.SNAPSHOTS_AT_ONCE, Capability.NODES));
   }
 
   private Volume volume(VolumeInfo volume) {

@@ -104,9 +104,10 @@ public final class RetentionRun {
     var inventory = context.system().outline();
     var snapshots = new ArrayList<>(VolumeSelection.snapshots(inventory, context.inspected()));
     for (var line : made.lines()) {
-      if (line.result() instanceof ActionResult.Would(var plan)
-          && plan.change() instanceof Change.CreateSnapshot change) {
-        snapshots.add(SnapshotFacts.planned(change.name(), change.volume(), now, policy.id()));
+      if (line.result() instanceof ActionResult.Would(var plan)) {
+        for (var change : snapshotsIn(plan.change())) {
+          snapshots.add(SnapshotFacts.planned(change.name(), change.volume(), now, policy.id()));
+        }
       }
     }
     var plan = Retention.plan(snapshots, policy.retention(), now, context.clockMoved().get());
@@ -118,6 +119,14 @@ public final class RetentionRun {
       }
     }
     return report;
+  }
+
+  private static List<Change.CreateSnapshot> snapshotsIn(Change change) {
+    return switch (change) {
+      case Change.CreateSnapshot one -> List.of(one);
+      case Change.CreateSnapshots(var all) -> all;
+      default -> List.of();
+    };
   }
 
   private ActionResult delete(Inventory inventory, SnapshotFacts snapshot, String reason)

@@ -5,10 +5,12 @@ import io.lumeo.agent.Intent;
 import io.lumeo.agent.RunContext;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.DeferredInterrupt;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -18,6 +20,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /// One run of a policy on one host: creates the snapshots of one scheduled instant. Used once.
 ///
@@ -83,12 +86,13 @@ final class SnapshotRun {
     for (var uuid : volumes) {
       host = choose(uuid, host);
     }
+    var isAtOnce = together && canBeAtOnce(current);
     if (together && !report.lines().isEmpty()) {
       refuseGroup();
     } else if (context.isDry()) {
-      make();
+      make(isAtOnce);
     } else if (!wanted.isEmpty()) {
-      makeBetweenHooks();
+      makeBetweenHooks(isAtOnce);
     }
     return report;
   }
@@ -149,12 +153,12 @@ final class SnapshotRun {
     }
   }
 
-  private void makeBetweenHooks() throws IOException, InterruptedException {
+  private void makeBetweenHooks(boolean isAtOnce) throws IOException, InterruptedException {
     var hooks = new Hooks(context, policy, key.scheduledAt());
     try {
       var failure = hooks.before();
       if (failure.isEmpty()) {
-        make();
+        make(isAtOnce);
       } else {
         report.add("before", failure.get());
       }
@@ -166,7 +170,34 @@ final class SnapshotRun {
     }
   }
 
-  private void make() throws IOException {
+  private boolean canBeAtOnce(Inventory inventory) {
+    return wanted.size() > 1
+        && wanted.stream()
+            .map(one -> inventory.pool(one.volume.pool()))
+            .allMatch(pool -> pool.filter(it -> it.can(Capability.SNAPSHOTS_AT_ONCE)).isPresent());
+  }
+
+  private void make(boolean isAtOnce) throws IOException {
+    if (isAtOnce) {
+      makeAtOnce();
+    } else {
+      makeInTurn();
+    }
+  }
+
+  /// One plan, which makes all or none.
+  private void makeAtOnce() throws IOException {
+    var first = wanted.getFirst();
+    var uuids = wanted.stream().map(one -> one.volume.uuid()).toList();
+    var intent = Records.with(intent("snapshot.create", first.volume), "targets", uuids);
+    var change =
+        new Change.CreateSnapshots(wanted.stream().map(one -> inGroup(one.change)).toList());
+    report.add(
+        wanted.stream().map(Wanted::name).collect(Collectors.joining(", ")),
+        context.attempt(intent, change, first.reason));
+  }
+
+  private void makeInTurn() throws IOException {
     var together = policy.settings().together();
     var ownNames = new ArrayList<String>();
     for (var one : wanted) {

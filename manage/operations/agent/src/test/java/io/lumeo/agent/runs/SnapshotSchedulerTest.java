@@ -19,11 +19,16 @@ import io.lumeo.commands.CommandFailure;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.ForwardingSystem;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Outcome;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Progress;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.MemorySystem;
@@ -524,6 +529,47 @@ class SnapshotSchedulerTest {
     assertThat(names()).hasSize(2);
     assertThat(place.records("snapshot.purge").getLast().entry().reason())
         .contains("its group is not complete: vg0/mail failed");
+  }
+
+  @Test
+  void aGroupIsOnePlanWhereThePoolsTakeSnapshotsAtOneInstant() throws Exception {
+    var applied = new ArrayList<Change>();
+    var able =
+        new ForwardingSystem(system) {
+          @Override
+          public Inventory outline() throws StorageFailure {
+            var seen = system.inventory();
+            var can = Set.of(Capability.THIN_SNAPSHOT, Capability.SNAPSHOTS_AT_ONCE);
+            var pools = seen.pools().stream().map(it -> Records.with(it, "capabilities", can));
+            return Records.with(seen, "pools", pools.toList());
+          }
+
+          @Override
+          public Plan planFromLastLook(Change change) throws StorageFailure {
+            var first = ((Change.CreateSnapshots) change).snapshots().getFirst();
+            return Records.with(system.plan(first), "change", change);
+          }
+
+          @Override
+          public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+            applied.add(plan.change());
+            var outcomes = new ArrayList<Outcome>();
+            for (var one : ((Change.CreateSnapshots) plan.change()).snapshots()) {
+              outcomes.add(system.apply(system.plan(one), progress));
+            }
+            return outcomes.getLast();
+          }
+        };
+    protection(host().with(able)).round(together());
+    at("2026-03-02T01:00:00Z");
+
+    protection(host().with(able)).round(together());
+
+    assertThat(applied).hasSize(1);
+    assertThat(names()).containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z");
+    assertThat(SnapshotTags.isWholeGroup(snapshots().stream().map(Volume::tags).toList())).isTrue();
+    assertThat(place.records("snapshot.create").getLast().entry().targets())
+        .containsExactly(home, mail);
   }
 
   @Test
