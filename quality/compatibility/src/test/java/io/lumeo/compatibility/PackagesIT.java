@@ -2,6 +2,7 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.OwnMounts;
 import io.lumeo.testing.Timeouts;
@@ -110,6 +111,13 @@ class PackagesIT {
               "--version")
           .expectSuccess();
     }
+    var lumeo =
+        Tool.of(List.of(home.resolve("bin/lumeo").toString()))
+            .with(Launcher.OPTIONS_VARIABLE, "-XX:AOTMode=on -Xlog:aot");
+    assertThat(lumeo.run("volume", "list", "--help").expectSuccess().stdout())
+        .contains("Opened AOT cache " + home.resolve("lists-own.aot"));
+    assertThat(lumeo.run("client", "list", "--help").expectSuccess().stdout())
+        .contains("Opened AOT cache " + home.resolve("cluster-lists-own.aot"));
   }
 
   private static String classPath(Path home) throws IOException {
