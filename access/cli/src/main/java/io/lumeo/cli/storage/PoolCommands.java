@@ -57,7 +57,7 @@ final class PoolCommands {
                   path(address).isEmpty()
                       ? names.inventory().pools()
                       : List.of(names.pool(path(address)));
-              return pools.stream().map(pool -> PoolRow.of(target, names, pool)).toList();
+              return pools.stream().map(pool -> PoolRow.of(names, pool, target.usageLevel(pool))).toList();
             });
     session.printer(options).list(rows, PoolRow.COLUMNS);
   }
@@ -76,7 +76,7 @@ final class PoolCommands {
               var pool = StorageCommands.pool(names, path(address), _ -> true);
               var all =
                   new LinkedHashMap<String, @Nullable Object>(
-                      Records.fields(PoolRow.of(target, names, pool)));
+                      Records.fields(PoolRow.of(names, pool, target.usageLevel(pool))));
               target.reader().details(pool.uuid()).forEach(all::putIfAbsent);
               return all;
             });

@@ -2,7 +2,6 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.storage.StorageSystems.Target;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
@@ -54,7 +53,8 @@ public record PoolRow(
           Column.text("KIND", PoolRow::kind).ifWide(),
           Column.text("UUID", PoolRow::uuid).ifWide());
 
-  static PoolRow of(Target target, NameResolver names, Pool pool) {
+  /// @param usageLevel as [StorageSystems.Target#usageLevel]
+  static PoolRow of(NameResolver names, Pool pool, @Nullable String usageLevel) {
     var all =
         names.inventory().volumes().stream().filter(one -> one.pool().equals(pool.uuid())).toList();
     var live = all.stream().filter(one -> !NameResolver.isTrashed(one)).toList();
@@ -66,7 +66,7 @@ public record PoolRow(
         names.address(pool).toString(),
         pool.traits().label(),
         pool.health().state(),
-        Objects.requireNonNullElse(target.usageLevel(pool), Records.word(pool.health().state())),
+        Objects.requireNonNullElse(usageLevel, Records.word(pool.health().state())),
         data.sizeBytes(),
         data.usedBytes(),
         data.freeBytes(),

@@ -1,0 +1,41 @@
+package io.lumeo.testing;
+
+import io.lumeo.storage.Health;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.Volume;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/// A volume `db` of 1500 bytes that has its name in the tiny pool `names`, and takes the space of
+/// the pool `data` of 1000, as new ones will. Each name is also the uuid.
+public final class SampleDataPool {
+  private SampleDataPool() {}
+
+  /// Both pools, `names` first, and the volume.
+  public static Inventory inventory() {
+    var plain = SampleTraits.LUMEO_POOL;
+    var db =
+        new Volume(
+            "db", "db", "names", Volume.Kind.THIN, 1500, null, null, null, null, new TreeSet<>(),
+            true, false, false, null, Health.ok(), Set.of());
+    return new Inventory(
+        "host",
+        Instant.EPOCH,
+        List.of(pool("names", Records.with(plain, "dataPool", "data"), 1), pool("data", plain, 1000)),
+        List.of(Records.with(db, "attributes", new Volume.Attributes(null, null, null, null, "data"))),
+        List.of(),
+        List.of());
+  }
+
+  private static Pool pool(String name, PoolTraits traits, long sizeBytes) {
+    var empty = new Usage(sizeBytes, 0);
+    return new Pool(
+        name, name, traits, null, empty, null, 1, 1, null, new TreeSet<>(), Health.ok(), Set.of());
+  }
+}
