@@ -34,6 +34,8 @@ record CephClient(Commands commands, CephSettings settings) {
   /// Ceph quotes the line of a keyring that it cannot read.
   private static final Pattern KEY = Pattern.compile("AQ[A-Za-z0-9+/]{20,}={0,2}");
 
+  private static final Pattern NO_KEYRING = Pattern.compile("monclient: keyring not found");
+
   /// `(2) No such file or directory` of `rbd` and `rados`, `[errno 13]` of `ceph`.
   private static final Pattern ERRNO = Pattern.compile(": \\((\\d{1,3})\\) |\\[errno (\\d{1,3})]");
 
@@ -142,7 +144,7 @@ record CephClient(Commands commands, CephSettings settings) {
                 KEY.matcher(result.complaint()).replaceAll("…"));
     var denied =
         new Denied("%s; check the user, its keyring and its capabilities".formatted(message));
-    boolean hasNoKey = result.stderr().contains("monclient: keyring not found");
+    boolean hasNoKey = NO_KEYRING.matcher(result.stderr()).find();
     return switch (errno(result)) {
       case 1, 13 -> denied;
       case 2 -> result.stderr().contains("keyring") ? denied : new NotFound(message);

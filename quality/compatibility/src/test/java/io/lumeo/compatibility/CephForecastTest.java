@@ -1,20 +1,24 @@
 package io.lumeo.compatibility;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.ChangeRecorder;
+import io.lumeo.agent.ChangeService;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.Troubles;
+import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.agent.watch.Watch;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.Redaction;
-import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.Troubles;
-import java.util.Optional;
-import java.util.Random;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.PollResult;
-import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.ceph.CephDriver;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ReadResult;
+import io.lumeo.configuration.Secrets;
 import io.lumeo.configuration.SourceText;
 import io.lumeo.forecasts.FullDate;
 import io.lumeo.forecasts.Measure;
@@ -32,6 +36,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -64,12 +70,23 @@ class CephForecastTest {
     var setup = new HostSetup(configuration.hosts().getFirst(), system, host);
     var seen = new PollResult.Seen(setup, NOW, system.inventory(), system.usage(), Duration.ZERO);
     var pool = seen.inventory().pool("example").orElseThrow();
-    var audit = new AuditLocation(state.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
+    var log = new AuditLocation(state.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
 
     try (var database = Database.open(state.resolve("state.db"));
-        var _ = AuditLog.open(audit, database, () -> NOW, new Random(1), Redaction.none())) {
-      RunHistory.open(database);
-      Troubles.open(database);
+        var audit = AuditLog.open(log, database, () -> NOW, new Random(1), Redaction.none())) {
+      var time = TimeSource.system();
+      var agent =
+          new AgentState(
+              database,
+              audit,
+              ChangeRecorder.open(audit, database),
+              new ChangeService(time),
+              RunHistory.open(database),
+              Troubles.open(database),
+              new Secrets(_ -> Optional.empty()),
+              time,
+              () -> configuration);
+      Watch.open(agent, "test").close(); // leaves the state of an agent that has run
       grow(Samples.open(database), pool);
       var monitoring = new OnDemandMonitoring(configuration, database, List.of(seen));
 
@@ -77,7 +94,8 @@ class CephForecastTest {
       assertThat(Duration.between(NOW, FullDate.first(dates).orElseThrow().when().likely()))
           .isBetween(Duration.ofDays(12), Duration.ofDays(16));
       var report = monitoring.report(configuration.reports().getFirst(), Duration.ofDays(7), NOW);
-      assertThat(MarkdownReport.of(report)).contains("example may be full", "example/tenant", "golden");
+      assertThat(MarkdownReport.of(report))
+          .contains("example may be full", "example/tenant", "golden");
     }
   }
 

@@ -22,13 +22,29 @@ public final class SampleDataPool {
     var plain = SampleTraits.LUMEO_POOL;
     var db =
         new Volume(
-            "db", "db", "names", Volume.Kind.THIN, 1500, null, null, null, null, new TreeSet<>(),
-            true, false, false, null, Health.ok(), Set.of());
+            "db",
+            "db",
+            "names",
+            Volume.Kind.THIN,
+            1500,
+            null,
+            null,
+            null,
+            null,
+            new TreeSet<>(),
+            true,
+            false,
+            false,
+            null,
+            Health.ok(),
+            Set.of());
     return new Inventory(
         "host",
         Instant.EPOCH,
-        List.of(pool("names", Records.with(plain, "dataPool", "data"), 1), pool("data", plain, 1000)),
-        List.of(Records.with(db, "attributes", new Volume.Attributes(null, null, null, null, "data"))),
+        List.of(
+            pool("names", Records.with(plain, "dataPool", "data"), 1), pool("data", plain, 1000)),
+        List.of(
+            Records.with(db, "attributes", new Volume.Attributes(null, null, null, null, "data"))),
         List.of(),
         List.of());
   }

@@ -57,7 +57,9 @@ final class PoolCommands {
                   path(address).isEmpty()
                       ? names.inventory().pools()
                       : List.of(names.pool(path(address)));
-              return pools.stream().map(pool -> PoolRow.of(names, pool, target.usageLevel(pool))).toList();
+              return pools.stream()
+                  .map(pool -> PoolRow.of(names, pool, target.usageLevel(pool)))
+                  .toList();
             });
     session.printer(options).list(rows, PoolRow.COLUMNS);
   }

@@ -1,22 +1,12 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.testing.SampleDataPool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.storage.Change;
-import io.lumeo.storage.Health;
-import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Pool;
-import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.Records;
-import io.lumeo.storage.Usage;
-import io.lumeo.storage.Volume;
-import io.lumeo.testing.SampleTraits;
+import io.lumeo.testing.SampleDataPool;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
