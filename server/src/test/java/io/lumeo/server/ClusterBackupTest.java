@@ -14,7 +14,9 @@ import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.node.ClusterFolder;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.node.RestartingNode;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodeProperties;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Peer;
@@ -26,6 +28,7 @@ import io.lumeo.testing.Timeouts;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,6 +38,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -275,6 +279,64 @@ class ClusterBackupTest {
       cluster.awaitHealthy();
       cluster.nodes().stop("datanode-2");
       assertThat(cluster.read("db", 0)).isEqualTo(2);
+    }
+  }
+
+  @Test
+  @Nightly
+  void aWholeMachineThatIsPutBackIsFilledAgainAndNotServed() throws Exception {
+    try (var cluster = ClusterFixture.start(folder, 1, 2)) {
+      cluster.lumeo("volume create db 1M -O replicas=2");
+      var node = cluster.nodes().layout().node("datanode-1");
+      var image = folder.resolve("image");
+      try (var device = cluster.connect("db")) {
+        device.writeThrough(0, MemorySegment.ofArray(new byte[] {1}));
+        run(folder, "cp", "-a", node.dataFolder().toString(), image.toString());
+        device.writeThrough(0, MemorySegment.ofArray(new byte[] {2}));
+      }
+      cluster.awaitUnused("db");
+      long pid = cluster.administration().extents(cluster.volume("db").uuid()).getFirst().pid();
+      // An honest start serves, and tells the masters a later count.
+      cluster.nodes().stop("datanode-1");
+      var before = counters(cluster, "datanode-1");
+      cluster.nodes().start("datanode-1");
+      await().until(() -> !counters(cluster, "datanode-1").equals(before));
+      await().ignoreExceptions().until(() -> holds(cluster, "datanode-1", pid));
+      assertThat(node.dataFolder().resolve("disk-1/damaged-1")).doesNotExist();
+
+      cluster.nodes().stop("datanode-1");
+      Folders.delete(node.dataFolder());
+      Files.move(image, node.dataFolder());
+      cluster.nodes().stop("master-1");
+      var fatal = new ConcurrentLinkedQueue<Throwable>();
+      try (var _ = RestartingNode.start(node, fatal::add)) {
+        assertThatThrownBy(() -> firstByte(cluster, node.endpoint(), pid))
+            .hasMessageContaining("when the masters have confirmed");
+        cluster.nodes().start("master-1");
+
+        var read =
+            await()
+                .ignoreExceptions()
+                .until(() -> firstByte(cluster, node.endpoint(), pid), _ -> true);
+        assertThat(read).isEqualTo((byte) 2);
+        assertThat(node.dataFolder().resolve("disk-1/damaged-1/store.data")).exists();
+      }
+      assertThat(fatal).isEmpty();
+    }
+  }
+
+  private static FileRequest.Property counters(ClusterFixture cluster, String node)
+      throws IOException {
+    try (var admin = AdminClient.open(cluster.nodes().credentials())) {
+      return admin.call(new FileRequest.GetProperty(DatanodeProperties.counters(node)));
+    }
+  }
+
+  private static byte firstByte(ClusterFixture cluster, String address, long pid)
+      throws IOException {
+    try (var admin = AdminClient.open(cluster.nodes().credentials())) {
+      var read = new DatanodeRequest.Read(pid, 1, DatanodeRequest.CLOSED, 0, 1);
+      return admin.call(address, read, Duration.ofMinutes(1)).bytes().get(ValueLayout.JAVA_BYTE, 0);
     }
   }
 

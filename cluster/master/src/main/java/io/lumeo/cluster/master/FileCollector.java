@@ -46,7 +46,7 @@ final class FileCollector {
     this.offers = offers;
   }
 
-  /// A cluster without files needs no collector.
+  /// Begins with the first request about files or properties.
   void start() {
     if (!started) {
       started = true;

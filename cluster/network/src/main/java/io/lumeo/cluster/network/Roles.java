@@ -7,6 +7,7 @@ import static io.lumeo.cluster.protocol.Peer.Role.GATEWAY;
 import static io.lumeo.cluster.protocol.Peer.Role.MASTER;
 
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodeProperties;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
@@ -43,7 +44,10 @@ final class Roles {
       case MasterRequest<?> _, AdminRequest.ListVolumes _ -> gateway;
       case AdminRequest<?> _ -> role == ADMIN || role == MASTER;
       case FileRequest<?> file ->
-          role == ADMIN || role == MASTER || (role == GATEWAY && isForGateways(file));
+          role == ADMIN
+              || role == MASTER
+              || (role == GATEWAY && isForGateways(file))
+              || (role == DATANODE && isForDatanode(from.id(), file));
       case JoinRequest.Join _ -> true;
     };
   }
@@ -68,6 +72,15 @@ final class Roles {
               || change.key().startsWith(S3Properties.VERSIONING);
       case FileRequest.ListProperties page -> page.prefix().startsWith(S3Properties.BUCKET);
       default -> true;
+    };
+  }
+
+  private static boolean isForDatanode(String node, FileRequest<?> request) {
+    var own = DatanodeProperties.counters(node);
+    return switch (request) {
+      case FileRequest.GetProperty(var key) -> key.equals(own);
+      case FileRequest.Change(_, FileChange.SetProperty change) -> change.key().equals(own);
+      default -> false;
     };
   }
 

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeProperties;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileChange;
@@ -189,6 +190,23 @@ class TlsNetworkTest {
                 new FileRequest.ListProperties("s3/bucket/", "", 1),
                 new FileRequest.GetProperty("s3/key/LUMEO1")))
         .allMatch(request -> Roles.maySend(gateway, request));
+  }
+
+  @Test
+  void aDatanodeKeepsItsOwnCountersAndNothingElse() {
+    var own = DatanodeProperties.counters("d1");
+    for (var key : List.of(own, DatanodeProperties.counters("d10"), "s3/key/LUMEO1")) {
+      for (var request :
+          List.<Request<?>>of(
+              new FileRequest.GetProperty(key),
+              change(new FileChange.SetProperty(key, null, "")))) {
+        assertThat(Roles.maySend(new Peer(Role.DATANODE, "d1"), request))
+            .as("%s", request)
+            .isEqualTo(key.equals(own));
+      }
+    }
+    var forged = change(new FileChange.SetProperty(own, null, ""));
+    assertThat(Roles.maySend(new Peer(Role.GATEWAY, "d1"), forged)).isFalse();
   }
 
   private static FileRequest.Change change(FileChange change) {

@@ -1,11 +1,14 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.store.ExtentStore;
+import io.lumeo.cluster.store.LoggedStore;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
@@ -14,9 +17,10 @@ import java.util.function.LongSupplier;
 final class CountedStore implements ExtentStore {
   static final Duration INTERVAL = Duration.ofSeconds(5);
 
-  private final ExtentStore store;
+  private final LoggedStore store;
   private final LongSupplier nanos;
   private final ReentrantLock lock = new ReentrantLock();
+  private final AtomicBoolean flushed = new AtomicBoolean(true);
 
   // Guarded by the lock.
   private final DiskCounter counter;
@@ -24,7 +28,7 @@ final class CountedStore implements ExtentStore {
   private boolean closed;
 
   /// Closes the store and the counter when it is closed.
-  CountedStore(ExtentStore store, DiskCounter counter, LongSupplier nanos) {
+  CountedStore(LoggedStore store, DiskCounter counter, LongSupplier nanos) {
     this.store = store;
     this.counter = counter;
     this.nanos = nanos;
@@ -32,10 +36,35 @@ final class CountedStore implements ExtentStore {
     counter.raise();
   }
 
+  /// See [DiskCounter#isNew].
+  boolean isNew() {
+    return counter.isNew();
+  }
+
+  /// See [DiskCounter#compare].
+  ///
+  /// @param counts what the masters know, by the ids of disks; gets what they are to keep of this
+  /// @return false if the disk was put back
+  boolean compare(Map<Long, Long> counts) throws IOException {
+    lock.lock();
+    try {
+      if (closed) {
+        throw new StorageException.Busy("the datanode is stopping");
+      }
+      var count = counter.compare(counts.getOrDefault(counter.id(), 0L), flushed.getAndSet(false));
+      counts.remove(counter.id());
+      count.ifPresent(value -> counts.put(counter.id(), value));
+      return count.isPresent();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /// Only one of those who flush waits for the counter.
   @Override
   public void flush() throws IOException {
     store.flush();
+    flushed.set(true);
     if (lock.tryLock()) {
       try {
         long now = nanos.getAsLong();

@@ -67,15 +67,17 @@ final class DatanodeWiring implements NodeReport {
     Consumer<Datanode.Disk> use =
         disk ->
             loop.execute(() -> loop.when(datanode.add(disk), _ -> watch.accept(disk), loop::fatal));
+    var checked = new RevertCheck(node, loop, network, disks.counted(), datanode);
     loop.execute(() -> {
       disks.working().forEach(watch);
       datanode.start();
+      checked.check();
       CertificateUpkeep.start(loop, network, credentials, configuration.masters());
     });
     node.listen(
         loop,
         credentials,
-        datanode,
+        checked,
         new DatanodeWiring(loop, datanode, network, disks, role.asyncWal()),
         new DatanodeRoutes(loop, datanode, datanode::checkpoint, () -> disks.addNew(use)).routes());
     node.atStop(datanode::stop);

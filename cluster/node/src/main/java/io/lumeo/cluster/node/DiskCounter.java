@@ -10,14 +10,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Tells a disk that was put back from a copy, by a number that it and the data folder both keep.
+/// Tells a disk that was put back from a copy, by a number that it, the data folder and [the
+/// masters][RevertCheck] keep.
 ///
-/// The disk's is durable before the data folder's is written, so no crash and no full disk leaves
-/// it behind. A file that is missing or fails its checksum proves nothing. For one thread at a
-/// time.
+/// The disk's is durable before the others are written, so no crash and no full disk leaves it
+/// behind. A file that is missing or fails its checksum proves nothing. For one thread at a time.
 final class DiskCounter implements Closeable {
   private static final System.Logger LOG = System.getLogger(DiskCounter.class.getName());
 
@@ -25,6 +26,10 @@ final class DiskCounter implements Closeable {
 
   /// Goes on with the disk's id, for names and folders may be swapped in the configuration.
   private static final String IN_DATA_FOLDER = "disk-counter.";
+
+  /// A count for the masters is so far ahead that the starts and flushes of a copy, which has not
+  /// asked them yet, never reach it.
+  private static final long STEP_FOR_MASTERS = 1 << 24;
 
   private record Count(long id, long value) {
     private static final int CHECKED_BYTES = 2 * Long.BYTES;
@@ -61,6 +66,13 @@ final class DiskCounter implements Closeable {
   private final Path folder;
   private final Path witness;
   private Count count;
+  private final boolean isNew;
+  private long durable;
+
+  /// The highest count that the masters can have from this disk, unless it was put back.
+  private long told;
+
+  private boolean putBack;
   private boolean failing;
 
   /// Stays open: if the disk is unmounted, its mount point must not be counted on in its place.
@@ -70,6 +82,9 @@ final class DiskCounter implements Closeable {
     this.folder = folder;
     this.witness = witness;
     this.count = count;
+    isNew = count.value() == 0;
+    durable = count.value();
+    told = count.value();
   }
 
   /// Reads the counter of a disk whose store is not open, and sets that aside if it is behind.
@@ -96,15 +111,52 @@ final class DiskCounter implements Closeable {
     return new DiskCounter(folder, witness, known);
   }
 
+  long id() {
+    return count.id();
+  }
+
+  /// Whether it had no count when it was read, so that nobody can know a later one.
+  boolean isNew() {
+    return isNew;
+  }
+
+  /// Compares the disk with what the masters know. If it is behind, the next [#check] sets it
+  /// aside.
+  ///
+  /// @param changed whether copies may have grown old since the last call
+  /// @return the count that the masters are to keep; empty if the disk was put back
+  OptionalLong compare(long known, boolean changed) throws IOException {
+    if (known > told) {
+      putBack = true;
+      try (var file = open(witness)) {
+        new Count(count.id(), Math.max(known, count.value() + 1)).write(file);
+      }
+      return OptionalLong.empty();
+    }
+    if (changed || failing) {
+      raise(STEP_FOR_MASTERS);
+    }
+    told = durable;
+    return OptionalLong.of(told);
+  }
+
   /// Makes every copy that was taken until now an old one. A failure is only logged, for a file
   /// system that is full must still give its replicas.
   void raise() {
-    count = new Count(count.id(), count.value() + 1);
+    raise(1);
+  }
+
+  private void raise(long step) {
+    if (putBack) {
+      return;
+    }
+    count = new Count(count.id(), count.value() + step);
     try {
       if (onDisk == null) {
         onDisk = open(folder.resolve(ON_DISK));
       }
       count.write(onDisk);
+      durable = count.value();
       try (var file = open(witness)) {
         count.write(file);
       }

@@ -3,7 +3,6 @@ package io.lumeo.cluster.node;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.node.NodeConfiguration.Disk;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.store.ExtentStore;
 import io.lumeo.cluster.store.LoggedStore;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -31,7 +30,8 @@ final class DiskFolders {
   /// its own or for garbage.
   ///
   /// @param cluster the uuid
-  static ExtentStore openOwn(NodeConfiguration node, String cluster, Disk disk) throws IOException {
+  static CountedStore openOwn(NodeConfiguration node, String cluster, Disk disk)
+      throws IOException {
     requireOwn(node, cluster, disk);
     var own = mark(node, cluster);
     var store = open(node, disk);
@@ -78,7 +78,7 @@ final class DiskFolders {
 
   /// The mount point of a disk that is not mounted is an empty folder, which must not be filled: so
   /// the data folder remembers the disks elsewhere.
-  static ExtentStore open(NodeConfiguration node, Disk disk) throws IOException {
+  static CountedStore open(NodeConfiguration node, Disk disk) throws IOException {
     var note = node.dataFolder().resolve(disk.name() + ".in-use");
     if (Files.exists(note) && !LoggedStore.exists(disk.folder())) {
       throw new StorageException.NotFound(

@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 
 /// Stands before a master, and logs each change that it is asked for while it leads, with the
 /// certificate that asked. Commands, mounts, servers and gateways all pass here, so none of them
-/// can leave a change out.
+/// can leave a change out. What a datanode tells of itself is none.
 record LoggedChanges(
     Service master, MasterStateMachine machine, BooleanSupplier leads, RequestLog log)
     implements Service {
@@ -28,7 +28,10 @@ record LoggedChanges(
 
   @Override
   public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
-    var change = leads.getAsBoolean() ? changeOf(request) : Optional.<Change>empty();
+    var change =
+        leads.getAsBoolean() && from.role() != Peer.Role.DATANODE
+            ? changeOf(request)
+            : Optional.<Change>empty();
     var reply = master.handle(from, request);
     if (change.isEmpty()) {
       return reply;

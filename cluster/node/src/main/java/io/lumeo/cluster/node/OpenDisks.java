@@ -14,7 +14,10 @@ import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -28,6 +31,8 @@ final class OpenDisks {
   private final String cluster;
   private final List<Datanode.Disk> working = new CopyOnWriteArrayList<>();
   private final List<DatanodeStatus.Disk> failed = new CopyOnWriteArrayList<>();
+
+  private final Map<String, CountedStore> counted = new ConcurrentSkipListMap<>();
 
   // Guarded by this.
   private final Parts stores;
@@ -62,6 +67,11 @@ final class OpenDisks {
 
   List<Datanode.Disk> working() {
     return List.copyOf(working);
+  }
+
+  /// The stores of those that work, by the disks' names.
+  Map<String, CountedStore> counted() {
+    return Collections.unmodifiableMap(counted);
   }
 
   List<DatanodeStatus.Disk> unopened() {
@@ -127,7 +137,9 @@ final class OpenDisks {
   }
 
   private Datanode.Disk open(Disk disk, long cacheBytes) throws IOException {
-    ExtentStore store = stores.own(DiskFolders.openOwn(node.configuration(), cluster, disk));
+    var own = stores.own(DiskFolders.openOwn(node.configuration(), cluster, disk));
+    counted.put(disk.name(), own);
+    ExtentStore store = own;
     if (cacheBytes >= CachedStore.MIN_BYTES) {
       store = stores.own(new CachedStore(store, Geometry.STANDARD, cacheBytes));
     }

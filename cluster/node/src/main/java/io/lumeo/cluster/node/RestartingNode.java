@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A [Node] that outlasts a full disk. Ratis cannot go on with a log that it once failed to write,
 /// and no node can start without a little room. So a node that fails while its data folder is full
-/// is closed, and started again as soon as there is room. Any other failure is fatal.
+/// is closed, and started again as soon as there is room. So is a datanode that [was put
+/// back][RevertCheck]. Any other failure is fatal.
 ///
 /// Thread-safe.
 public final class RestartingNode implements Closeable {
@@ -68,7 +69,7 @@ public final class RestartingNode implements Closeable {
           Node.start(
               configuration,
               failure -> {
-                if (!failed.getAndSet(true) && !waitsForRoom(failure)) {
+                if (!failed.getAndSet(true) && !startsAgain(failure)) {
                   onFatal.accept(failure);
                 }
               });
@@ -77,6 +78,15 @@ public final class RestartingNode implements Closeable {
         throw e;
       }
     }
+  }
+
+  private boolean startsAgain(Throwable failure) {
+    if (failure instanceof RevertCheck.Reverted) {
+      LOG.log(Level.ERROR, "{0}; it starts again, and sets that aside", failure.getMessage());
+      restarts.execute(this::closeFailed);
+      return true;
+    }
+    return waitsForRoom(failure);
   }
 
   private boolean waitsForRoom(Throwable failure) {

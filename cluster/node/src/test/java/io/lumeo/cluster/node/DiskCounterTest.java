@@ -3,13 +3,14 @@ package io.lumeo.cluster.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.store.ExtentStore;
 import io.lumeo.cluster.store.LoggedStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -66,6 +67,49 @@ class DiskCounterTest {
   }
 
   @Test
+  void theMastersKnowAWholeMachineThatIsPutBackHoweverOftenItStartsWithoutThem()
+      throws IOException {
+    var masters = new HashMap<Long, Long>();
+    try (var store = open()) {
+      assertThat(store.compare(masters)).isTrue();
+      var idle = Map.copyOf(masters);
+      assertThat(store.compare(masters)).isTrue();
+      assertThat(masters).isEqualTo(idle);
+
+      carry(disk, copy, "store.counter");
+      carry(data, copy, "disk-counter.");
+      store.flush();
+      assertThat(store.compare(masters)).isTrue();
+    }
+    carry(copy, disk, "store.counter");
+    carry(copy, data, "disk-counter.");
+    for (int starts = 0; starts < 2; starts++) {
+      assertThat(replicas()).containsExactly(1L);
+    }
+
+    try (var store = open()) {
+      assertThat(store.compare(new HashMap<>(masters))).isFalse();
+    }
+    try (var store = open()) {
+      assertThat(store.headers()).isEmpty();
+      assertThat(store.compare(masters)).isTrue();
+    }
+  }
+
+  @Test
+  void mastersThatHaveMissedCountsOrAreFromABackupBlameNoDisk() throws IOException {
+    var backup = new HashMap<Long, Long>();
+    try (var store = open()) {
+      assertThat(store.compare(backup)).isTrue();
+      store.flush();
+      assertThat(store.compare(new HashMap<>(backup))).isTrue();
+    }
+    try (var store = open()) {
+      assertThat(store.compare(backup)).isTrue();
+    }
+  }
+
+  @Test
   void aCrashBetweenTheTwoWritesIsNoCopy() throws IOException {
     carry(data, copy, "disk-counter.");
     open().close();
@@ -99,7 +143,7 @@ class DiskCounterTest {
     }
   }
 
-  private ExtentStore open() throws IOException {
+  private CountedStore open() throws IOException {
     var counter = DiskCounter.check(data, disk);
     var store = LoggedStore.openOrSetAside(disk, 64 << 20, Geometry.STANDARD);
     return new CountedStore(store, counter, () -> nanos);

@@ -1,0 +1,201 @@
+package io.lumeo.cluster.node;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeProperties;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.MasterClient;
+import io.lumeo.cluster.protocol.Network;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.Timings;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Stands before a datanode, and lets it serve only when the masters have confirmed that none of
+/// its disks is older than they know it. They keep each [DiskCounter], for a machine that is
+/// reverted as a whole cannot tell by itself. For use on the loop.
+final class RevertCheck implements Service {
+  private static final System.Logger LOG = System.getLogger(RevertCheck.class.getName());
+
+  /// Masters of an earlier release refuse to keep counters, until they are upgraded.
+  private static final Duration AFTER_REFUSAL = Duration.ofMinutes(1);
+
+  /// Counts of disks that are away are kept too, as far as a property has room.
+  private static final int MOST_COUNTS = 400;
+
+  private static final Pattern COUNT = Pattern.compile("(\\p{XDigit}{16})=(\\p{XDigit}{16})");
+
+  /// Ends a datanode that was put back. Its next start sets those disks aside.
+  static final class Reverted extends IOException {
+    private static final long serialVersionUID = 1;
+
+    private Reverted(String node, List<String> disks) {
+      super(
+          "%s was put back to an earlier time: the masters know a later state of %s"
+              .formatted(node, String.join(", ", disks)));
+    }
+  }
+
+  private final EventLoop loop;
+  private final MasterClient masters;
+  private final String node;
+  private final Timings timings;
+  private final Map<String, CountedStore> disks;
+  private final Service datanode;
+  private final Consumer<Throwable> onFatal;
+  private final Set<CompletableFuture<Done>> waiting = new LinkedHashSet<>();
+  private boolean open;
+
+  /// @param disks by their names; a view that is thread-safe
+  RevertCheck(
+      Node node,
+      EventLoop loop,
+      Network network,
+      Map<String, CountedStore> disks,
+      Service datanode) {
+    this.loop = loop;
+    this.masters = new MasterClient(loop, network, node.configuration().masters());
+    this.node = node.configuration().id();
+    this.timings = node.configuration().timings();
+    this.disks = disks;
+    this.datanode = datanode;
+    this.onFatal = node.onFatal();
+    open = disks.values().stream().allMatch(CountedStore::isNew);
+  }
+
+  /// Asks the masters now, and then every few seconds.
+  void check() {
+    loop.when(
+        ask(new FileRequest.GetProperty(DatanodeProperties.counters(node))),
+        known -> compare(known.value()),
+        this::unanswered);
+  }
+
+  /// Masters from a backup answer nothing before they have listed all replicas.
+  @Override
+  public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
+    if (open
+        || request instanceof DatanodeRequest.Ping
+        || request instanceof DatanodeRequest.ListReplicas
+        || request instanceof DatanodeRequest.AskHighest) {
+      return datanode.handle(from, request);
+    }
+    var turn = new CompletableFuture<Done>();
+    waiting.add(turn);
+    loop.schedule(timings.replica(), () -> giveUp(turn));
+    return turn.thenCompose(_ -> datanode.handle(from, request).thenApply(Record.class::cast));
+  }
+
+  private void giveUp(CompletableFuture<Done> turn) {
+    if (waiting.remove(turn)) {
+      turn.completeExceptionally(
+          new ClusterException(
+              Code.UNREACHABLE,
+              "datanode %s serves when the masters have confirmed that its disks are current; see that it reaches their leader"
+                  .formatted(node)));
+    }
+  }
+
+  private void unanswered(ClusterException why) {
+    if (why.code() == Code.DENIED || why.code() == Code.INVALID) {
+      LOG.log(Level.INFO, "these masters cannot tell if {0} was put back to an earlier time", node);
+      serveAndCheckAfter(AFTER_REFUSAL);
+    } else {
+      loop.schedule(open ? CountedStore.INTERVAL : timings.heartbeat().dividedBy(4), this::check);
+    }
+  }
+
+  private void compare(@Nullable String known) {
+    var counts = parse(known == null ? "" : known);
+    loop.when(
+        loop.blocking(() -> behind(counts)),
+        behind -> {
+          if (behind.isEmpty()) {
+            tell(known, format(counts));
+          } else {
+            open = false;
+            onFatal.accept(new Reverted(node, behind));
+          }
+        },
+        failure -> {
+          open = false;
+          LOG.log(Level.ERROR, "{0} cannot serve: {1}", node, failure.getMessage());
+          loop.schedule(CountedStore.INTERVAL, this::check);
+        });
+  }
+
+  private List<String> behind(Map<Long, Long> counts) throws IOException {
+    var behind = new ArrayList<String>();
+    for (var disk : disks.entrySet()) {
+      if (!disk.getValue().compare(counts)) {
+        behind.add(disk.getKey());
+      }
+    }
+    return behind;
+  }
+
+  /// Before the first write, so that a copy from before this start is always known. If that fails
+  /// the disks are current all the same, and the next round tells it.
+  private void tell(@Nullable String known, String counts) {
+    var change = new FileChange.SetProperty(DatanodeProperties.counters(node), known, counts);
+    CompletableFuture<?> told =
+        counts.equals(known)
+            ? completedFuture(Done.DONE)
+            : ask(new FileRequest.Change(loop.random().nextLong(1, Long.MAX_VALUE), change));
+    loop.when(
+        told,
+        _ -> serveAndCheckAfter(CountedStore.INTERVAL),
+        _ -> serveAndCheckAfter(CountedStore.INTERVAL));
+  }
+
+  private void serveAndCheckAfter(Duration pause) {
+    open = true;
+    var turns = List.copyOf(waiting);
+    waiting.clear();
+    turns.forEach(turn -> turn.complete(Done.DONE));
+    loop.schedule(pause, this::check);
+  }
+
+  private <R extends Record> CompletableFuture<R> ask(FileRequest<R> request) {
+    return masters.callHedged(request, timings.heartbeat(), timings.down(), timings.heartbeat());
+  }
+
+  /// In the order of the text, where the disks that were compared last come last.
+  private static Map<Long, Long> parse(String text) {
+    var counts = new LinkedHashMap<Long, Long>();
+    COUNT
+        .matcher(text)
+        .results()
+        .forEach(it ->
+            counts.put(
+                Long.parseUnsignedLong(it.group(1), 16), Long.parseUnsignedLong(it.group(2), 16)));
+    return counts;
+  }
+
+  private static String format(Map<Long, Long> counts) {
+    return counts.entrySet().stream()
+        .skip(Math.max(0, counts.size() - MOST_COUNTS))
+        .map(count -> "%016x=%016x".formatted(count.getKey(), count.getValue()))
+        .collect(Collectors.joining(" "));
+  }
+}
