@@ -1,5 +1,6 @@
 package io.lumeo.cluster.consensus;
 
+import org.apache.ratis.server.raftlog.RaftLog;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.BufferedInputStream;
@@ -37,6 +38,9 @@ final class LoopStateMachine extends BaseStateMachine {
     void applied(ClientId client, long callId, Object result, int sizeBytes);
 
     void leaderChanged(String leader);
+
+    /// A snapshot was taken or loaded; or one could not be written.
+    void snapshotEnded(@Nullable IOException failure);
 
     /// The server has shut down.
     void stopped();
@@ -93,9 +97,22 @@ final class LoopStateMachine extends BaseStateMachine {
     loop.execute(() -> updateLastAppliedTermIndex(term, index));
   }
 
-  /// The loop only writes to the page cache; the wait for the disk is on the caller's thread.
+  /// A failure is told by the index: after an exception Ratis would leave the request unanswered,
+  /// and take no other until that has timed out.
   @Override
-  public long takeSnapshot() throws IOException {
+  public long takeSnapshot() {
+    try {
+      long index = writeSnapshot();
+      listener.snapshotEnded(null);
+      return index;
+    } catch (IOException e) {
+      listener.snapshotEnded(e);
+      return RaftLog.INVALID_LOG_INDEX;
+    }
+  }
+
+  /// The loop only writes to the page cache; the wait for the disk is on the caller's thread.
+  private long writeSnapshot() throws IOException {
     TermIndex last;
     try (var out = new BufferedOutputStream(Files.newOutputStream(snapshots.draft()), 1 << 16)) {
       last =
@@ -130,6 +147,7 @@ final class LoopStateMachine extends BaseStateMachine {
               return Done.DONE;
             });
       }
+      listener.snapshotEnded(null);
     }
     getLifeCycle().transition(LifeCycle.State.STARTING);
     getLifeCycle().transition(LifeCycle.State.RUNNING);

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.consensus;
 
+import java.util.ArrayDeque;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.Consensus;
 import io.lumeo.cluster.network.Credentials;
@@ -55,6 +56,9 @@ final class RatisLog implements Consensus.Log {
   /// A member is silent after this many election timeouts.
   private static final int SILENT_TIMEOUTS = 4;
 
+  /// How often proposals that the [LogBound] holds back are tried again.
+  private static final Duration RETRY = Duration.ofMillis(10);
+
   static {
     ExitUtils.disableSystemExit(); // or Ratis ends the process when its port is taken
   }
@@ -67,14 +71,20 @@ final class RatisLog implements Consensus.Log {
   private final AtomicLong callIds = new AtomicLong();
   private final ExecutorService courier;
   private final LoopStateMachine machine;
+  private final LogBound bound;
   private final RaftServer server;
   private final RaftServer.Division division;
   private volatile boolean running;
 
   private final Map<Long, CompletableFuture<Object>> proposals = new HashMap<>();
   private final List<CompletableFuture<Done>> unconfirmed = new ArrayList<>();
+  private final ArrayDeque<Proposal> heldBack = new ArrayDeque<>();
+  private boolean retrying;
+  private boolean makingRoom;
   private boolean confirming;
   private long bytesSinceSnapshot;
+
+  private record Proposal(byte[] command, CompletableFuture<Object> result) {}
 
   private RatisLog(
       EventLoop loop, Credentials credentials, Consensus.Settings settings, StateMachine state)
@@ -93,6 +103,7 @@ final class RatisLog implements Consensus.Log {
             Thread.ofPlatform().daemon().name(self + "-raft").factory(),
             new ThreadPoolExecutor.DiscardPolicy());
     machine = new LoopStateMachine(this::toLoop, state, new Events());
+    bound = new LogBound(settings.maxLogBytes(), this::division, () -> toLoop(this::makeRoom));
     server =
         RaftServer.newBuilder()
             .setServerId(self)
@@ -100,7 +111,7 @@ final class RatisLog implements Consensus.Log {
                 RaftGroup.valueOf(group, Members.toPeers(Members.readInitial(settings.folder()))))
             .setStateMachine(machine)
             .setProperties(RatisSettings.properties(settings))
-            .setParameters(RatisSettings.tls(credentials))
+            .setParameters(RatisSettings.parameters(credentials, bound))
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
     division = server.getDivision(group);
@@ -132,21 +143,12 @@ final class RatisLog implements Consensus.Log {
       throw new IllegalArgumentException(
           "a command of %d bytes is larger than %d".formatted(command.length, MAX_COMMAND_BYTES));
     }
-    long callId = callIds.incrementAndGet();
-    var result = new CompletableFuture<Object>();
-    proposals.put(callId, result);
-    // Success is told when the entry is applied.
-    var _ =
-        submit(callId, command)
-            .whenCompleteAsync(
-                (reply, thrown) -> {
-                  if (proposals.remove(callId) != null) {
-                    result.completeExceptionally(
-                        notLeader(thrown == null ? reply.getException() : thrown));
-                  }
-                },
-                this::toLoop);
-    return result;
+    var proposal = new Proposal(command, new CompletableFuture<>());
+    heldBack.add(proposal);
+    if (!retrying) {
+      submitWhatFits();
+    }
+    return proposal.result();
   }
 
   /// Commits an empty entry; all who ask while one is under way share the next. The linearizable
@@ -243,6 +245,42 @@ final class RatisLog implements Consensus.Log {
   /// and get interrupted. So they submit through a thread of ours, which keeps their order.
   private void toLoop(Runnable task) {
     courier.execute(() -> loop.execute(task));
+  }
+
+  private RaftServer.Division division() {
+    return division;
+  }
+
+  private void submitWhatFits() {
+    retrying = false;
+    while (!heldBack.isEmpty() && !retrying) {
+      if (!running || !division.getInfo().isLeader()) {
+        var refused = heldBack.remove();
+        toLoop(() -> refused.result().completeExceptionally(notLeader(null)));
+      } else if (bound.admit(heldBack.element().command())) {
+        submit(heldBack.remove());
+      } else {
+        retrying = true;
+        loop.schedule(RETRY, this::submitWhatFits);
+      }
+    }
+  }
+
+  /// Success is told when the entry is applied.
+  private void submit(Proposal proposal) {
+    long callId = callIds.incrementAndGet();
+    proposals.put(callId, proposal.result());
+    var _ =
+        submit(callId, proposal.command())
+            .whenCompleteAsync(
+                (reply, thrown) -> {
+                  bound.ended(proposal.command());
+                  if (proposals.remove(callId) != null) {
+                    proposal.result().completeExceptionally(
+                        notLeader(thrown == null ? reply.getException() : thrown));
+                  }
+                },
+                this::toLoop);
   }
 
   private CompletableFuture<RaftClientReply> submit(long callId, byte[] command) {
@@ -357,6 +395,10 @@ final class RatisLog implements Consensus.Log {
             ClusterException.Code.BUSY,
             "no snapshot was taken (%s); ask again later".formatted(reply.getException()));
       }
+      if (reply.getLogIndex() < 0) {
+        throw new ClusterException(
+            ClusterException.Code.FAILED, "the snapshot cannot be written; the master's log says why");
+      }
       return reply.getLogIndex();
     });
   }
@@ -368,6 +410,28 @@ final class RatisLog implements Consensus.Log {
           _ -> {},
           failure -> LOG.log(Level.WARNING, "the log is not compacted: {0}", failure.getMessage()));
     }
+  }
+
+  /// Ratis cuts the log only after a new snapshot, but the last may cover enough by now.
+  private void makeRoom() {
+    if (running && !makingRoom) {
+      makingRoom = true;
+      loop.when(
+          compact().thenCompose(index -> loop.blocking(() -> purge(index))),
+          _ -> makingRoom = false,
+          failure -> {
+            makingRoom = false;
+            LOG.log(Level.WARNING, "the log is full and waits for a snapshot: {0}", failure.getMessage());
+          });
+    }
+  }
+
+  /// @param snapshotIndex 0 if there is no snapshot yet
+  private Done purge(long snapshotIndex) {
+    if (running && snapshotIndex > 0) {
+      var _ = division.getRaftLog().purge(snapshotIndex); // Ratis logs a failure
+    }
+    return Done.DONE;
   }
 
   private static IOException cannotStart(Consensus.Settings settings, Exception failure) {
@@ -403,6 +467,14 @@ final class RatisLog implements Consensus.Log {
     public void leaderChanged(String leader) {
       if (!leader.equals(self.toString())) {
         LOG.log(Level.INFO, "heartbeat from the leader {0} (收到心跳)", leader);
+      }
+    }
+
+    @Override
+    public void snapshotEnded(@Nullable IOException failure) {
+      bound.snapshotsFail(failure != null);
+      if (failure != null) {
+        LOG.log(Level.ERROR, "no snapshot can be written, and the log grows until one can: {0}", failure.toString());
       }
     }
 

@@ -46,9 +46,16 @@ final class RatisSettings {
     return properties;
   }
 
+  /// So many entries stay in the log though a snapshot has them: a quarter of it at most.
+  static long keptEntries(long maxLogBytes) {
+    return maxLogBytes / 4 / ReplicatedLog.MAX_COMMAND_BYTES;
+  }
+
   /// Both sides show a certificate, and accept only a master's.
-  static Parameters tls(Credentials credentials) {
+  static Parameters parameters(Credentials credentials, LogBound bound) {
     var parameters = new Parameters();
+    GrpcConfigKeys.Server.setServicesCustomizer(
+        parameters, (server, _) -> server.intercept(new BoundedAppends(bound)));
     GrpcConfigKeys.TLS.setConf(
         parameters,
         GrpcTlsConfig.newBuilder()
@@ -117,7 +124,7 @@ final class RatisSettings {
     // snapshot.
     Log.setPurgeUptoSnapshotIndex(properties, true);
     Log.setPurgeGap(properties, 1);
-    Log.setPurgePreservationLogNum(properties, maxBytes / 4 / ReplicatedLog.MAX_COMMAND_BYTES);
+    Log.setPurgePreservationLogNum(properties, keptEntries(maxBytes));
     Snapshot.setAutoTriggerEnabled(properties, true);
     Snapshot.setAutoTriggerThreshold(properties, MAX_ENTRIES_BETWEEN_SNAPSHOTS);
     Snapshot.setCreationGap(properties, 1);

@@ -48,8 +48,8 @@ final class RatisGroup implements AutoCloseable {
     final List<String> words = new CopyOnWriteArrayList<>();
     volatile int loads;
 
-    /// How many words the last snapshot has.
-    volatile int saved;
+    /// No snapshot is saved before this completes, and none if it gives false.
+    volatile CompletableFuture<Boolean> saving = CompletableFuture.completedFuture(true);
 
     @Override
     public Object apply(byte[] command) {
@@ -59,15 +59,16 @@ final class RatisGroup implements AutoCloseable {
 
     @Override
     public void save(OutputStream snapshot) throws IOException {
+      if (!saving.join()) {
+        throw new IOException("no room for a snapshot");
+      }
       snapshot.write(String.join("\n", words).getBytes(StandardCharsets.UTF_8));
-      saved = words.size();
     }
 
     @Override
     public void load(InputStream snapshot) throws IOException {
       words.clear();
       words.addAll(new String(snapshot.readAllBytes(), StandardCharsets.UTF_8).lines().toList());
-      saved = words.size();
       loads++;
     }
   }
@@ -99,12 +100,16 @@ final class RatisGroup implements AutoCloseable {
   }
 
   Server start(String name) throws IOException {
+    return start(name, Duration.ofMillis(500));
+  }
+
+  Server start(String name, Duration electionTimeout) throws IOException {
     var credentials = credentials(new Peer(Peer.Role.MASTER, name));
     var loop = new SerialLoop(name, failures::add);
     var state = new Words();
     var settings =
         new Consensus.Settings(
-            folder(name), socketAddress(name), Duration.ofMillis(500), MAX_LOG_BYTES, loop::fatal);
+            folder(name), socketAddress(name), electionTimeout, MAX_LOG_BYTES, loop::fatal);
     try {
       var log = new RatisConsensus().open(loop, credentials, settings, state);
       servers.put(name, new Server(name, loop, log, state));
@@ -133,9 +138,10 @@ final class RatisGroup implements AutoCloseable {
     return List.copyOf(servers.values());
   }
 
+  /// One whose snapshot is held up cannot be asked.
   Server leader() {
     return until(
-        () -> running().stream().filter(it -> it.ask(ReplicatedLog::leadingTerm) > 0).findFirst());
+        () -> running().stream().filter(it -> it.state().saving.isDone()).filter(it -> it.ask(ReplicatedLog::leadingTerm) > 0).findFirst());
   }
 
   /// Asks whoever leads until it succeeds: on a busy machine there may be an election at any time.

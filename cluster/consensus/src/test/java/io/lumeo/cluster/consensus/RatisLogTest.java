@@ -4,6 +4,9 @@ import static io.lumeo.cluster.consensus.RatisGroup.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.function.Function;
+import java.util.concurrent.atomic.AtomicLong;
+import io.lumeo.testing.Timeouts;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Done;
@@ -34,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RatisLogTest {
   private static final int SMALL = 16;
   private static final int LARGE = ReplicatedLog.MAX_COMMAND_BYTES;
+  private static final long MOST_LOG_BYTES = RatisGroup.MAX_LOG_BYTES + RatisGroup.MAX_LOG_BYTES / 8;
 
   @TempDir Path folder;
 
@@ -121,32 +125,58 @@ class RatisLogTest {
     }
   }
 
-  /// Commands do not wait for a snapshot, so the bound has a condition: a snapshot is taken before
-  /// the next is due. The test keeps to that, and never waits for the log to shrink.
+  /// The follower's snapshot never ends meanwhile, and it would not stand for election.
   @Test
-  void theLogNeverOutgrowsItsBoundByMoreThanASegmentWhileAMemberIsAway() throws IOException {
-    long segmentBytes = RatisGroup.MAX_LOG_BYTES / 8;
-    long wordsOfAQuarter = RatisGroup.MAX_LOG_BYTES / 4 / LARGE;
+  void noLogOutgrowsItsBoundByMoreThanASegmentAndASlowSnapshotHoldsUpNobodyElse() throws IOException {
+    var saving = new CompletableFuture<Boolean>();
     try (var group = new RatisGroup(folder, "a", "b", "c")) {
+      group.stop("c");
+      var slow = group.start("c", Timeouts.HANG);
       group.commit("all", SMALL);
       group.agreed("all");
-      group.stop("c");
-
-      for (int i = 0; i < 2 * RatisGroup.MAX_LOG_BYTES / LARGE; i++) {
-        group.commit("word" + i, LARGE);
-        int words = group.leader().state().words.size();
-        for (var server : group.running()) {
-          assertThat(logBytes(group.folder(server.name())))
-              .as("the log of %s after %d words", server.name(), words)
-              .isBetween((long) LARGE, RatisGroup.MAX_LOG_BYTES + segmentBytes);
-          until(() ->
-              Optional.of(words - server.state().saved).filter(it -> it <= 2 * wordsOfAQuarter));
+      slow.state().saving = saving;
+      try {
+        for (int i = 0; i < 2 * RatisGroup.MAX_LOG_BYTES / LARGE; i++) {
+          group.commit("word" + i, LARGE);
+          assertBounded(group);
         }
+      } finally {
+        saving.complete(true);
       }
 
-      group.start("c");
       group.commit("back", SMALL);
       assertThat(group.agreed("back")).startsWith("all").contains("word0");
+      assertBounded(group);
+    }
+  }
+
+  @Test
+  void aLeaderHoldsBackWhatItsLogHasNoRoomForUnlessNoSnapshotCanBeWritten() throws IOException {
+    try (var group = new RatisGroup(folder, "a")) {
+      var leader = group.leader();
+      var most = new AtomicLong();
+      Function<ReplicatedLog, CompletableFuture<Done>> burst =
+          log ->
+              CompletableFuture.allOf(
+                  Stream.generate(() -> log.propose(new byte[LARGE]))
+                      .limit(2 * RatisGroup.MAX_LOG_BYTES / LARGE)
+                      .map(it -> it.thenRun(() -> most.accumulateAndGet(logBytes(group.folder("a")), Math::max)))
+                      .toArray(CompletableFuture<?>[]::new)).thenApply(_ -> Done.DONE);
+
+      group.atLeader(burst);
+      assertThat(most.get()).isBetween((long) LARGE, MOST_LOG_BYTES);
+
+      leader.state().saving = CompletableFuture.completedFuture(false);
+      group.atLeader(burst);
+      assertThat(most.get()).isGreaterThan(MOST_LOG_BYTES);
+    }
+  }
+
+  private static void assertBounded(RatisGroup group) {
+    for (var server : group.running()) {
+      assertThat(logBytes(group.folder(server.name())))
+          .as("the log of %s", server.name())
+          .isLessThanOrEqualTo(MOST_LOG_BYTES);
     }
   }
 
