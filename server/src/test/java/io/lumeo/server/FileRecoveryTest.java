@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.backup.Folders;
 import io.lumeo.cluster.files.ClusterFiles;
@@ -50,11 +51,15 @@ class FileRecoveryTest {
       try (var files = ClusterFiles.open(admin)) {
         put(files, "replaced", 10);
         put(files, "single/moved", SPAN + 100);
+        put(files, "locked", 10);
         long junk = put(files, "single/junk", SPAN + (1 << 20));
         cluster.lumeo("cluster backup DIR/metadata");
 
         put(files, "replaced", 15);
         forge(admin, files, put(files, "replaced", 20));
+        var refused = new ByteArrayInputStream(new byte[1]);
+        assertThatThrownBy(() -> files.put("locked", refused, 1, Map.of(), new Precondition.Absent()))
+            .isInstanceOf(ClusterException.class);
         put(files, "一/whole spans", 2 * SPAN);
         upload = files.beginUpload("parts", Map.of()).id();
         var part = files.putPart(upload, 1, new ByteArrayInputStream(bytes("parts", 30)), () -> "");
@@ -75,11 +80,14 @@ class FileRecoveryTest {
         assertThat(files.head("lost+found/replaced")).isEmpty();
         assertThat(cluster.refused(ExitCode.USAGE, "cluster recover-files --in-place"))
             .contains("--yes");
+        var kept = "lost+found/earlier-%s/locked".formatted(files.head("locked").orElseThrow().etag());
         assertThat(cluster.lumeo("cluster recover-files --in-place --discard --yes"))
+            .contains("if this upload was refused, the right content is in " + kept)
             .contains("its end may be missing", "as lost+found/earlier-")
             .doesNotContain("forged");
 
         uploaded.remove("single/junk");
+        uploaded.put(kept, uploaded.remove("locked"));
         uploaded.put("lost+found/upload-%d/parts".formatted(upload), uploaded.get("parts"));
         uploaded.remove("parts");
         for (var file : uploaded.entrySet()) {

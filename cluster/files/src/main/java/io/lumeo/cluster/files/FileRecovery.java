@@ -1,7 +1,9 @@
 package io.lumeo.cluster.files;
 
-import static java.util.function.BinaryOperator.maxBy;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
 
+import java.util.LinkedHashSet;
 import io.lumeo.cluster.files.LostSegments.Lost;
 import io.lumeo.cluster.files.NoteScan.Noted;
 import io.lumeo.cluster.files.RecoveredFile.State;
@@ -110,17 +112,14 @@ public final class FileRecovery {
     var spans = new LostSpans(admin, files, all, scan);
     var versions = versions(scan.notes());
     var done = new ArrayList<RecoveredFile>();
-    var latest = new HashMap<String, Version>();
-    versions.stream()
-        .filter(it -> !it.isInParts())
-        .forEach(
-            it -> latest.merge(it.name().path(), it, maxBy(Comparator.comparing(Version::at))));
     var saved = new HashSet<String>();
-    for (var version : versions) {
-      progress.report("recover the files", done.size(), versions.size());
-      done.add(recover(version, version.equals(latest.get(version.name().path())), spans));
-      if (done.getLast().state() != State.LOST) {
-        saved.add(version.etag());
+    for (var ofPath : latestFirstByPath(versions)) {
+      for (var version : ofPath) {
+        progress.report("recover the files", done.size(), versions.size());
+        done.add(recover(version, ofPath, spans));
+        if (done.getLast().state() != State.LOST) {
+          saved.add(version.etag());
+        }
       }
     }
     done.addAll(stillMissing(saved));
@@ -166,6 +165,14 @@ public final class FileRecovery {
     return uploads.values().stream().map(it -> new Version(List.copyOf(it.values()))).toList();
   }
 
+  /// Uploads in parts come last, for they never go to their own path.
+  private static Collection<List<Version>> latestFirstByPath(List<Version> versions) {
+    return versions.stream()
+        .sorted(Comparator.comparing(Version::isInParts).thenComparing(Version::at, Comparator.reverseOrder()))
+        .collect(groupingBy(it -> it.name().path(), TreeMap::new, toList()))
+        .values();
+  }
+
   /// Compaction may have put their bytes, without a name, into segments that are to be given up.
   ///
   /// @param saved the etags of all that is recovered
@@ -185,25 +192,26 @@ public final class FileRecovery {
     return lost;
   }
 
-  /// A later upload may have been refused, so earlier ones are kept too.
-  private RecoveredFile recover(Version version, boolean isLatest, LostSpans spans)
+  /// A later upload may have been refused, so earlier ones are kept too, and so is what it replaces.
+  ///
+  /// @param ofPath all of its path, the latest first
+  private RecoveredFile recover(Version version, List<Version> ofPath, LostSpans spans)
       throws IOException {
     var path = version.name().path();
     var there = files.head(path);
     if (there.isPresent() && there.get().etag().equals(version.etag()) && isReadable(there.get())) {
       return told(version, State.PRESENT, path, "");
     }
-    boolean inPlace = order.inPlace() && isLatest && mayReplace(version, there);
-    var parts =
-        version.isInParts()
-            ? "upload-%d/".formatted(version.name().upload())
-            : isLatest ? "" : "earlier-%s/".formatted(version.etag());
-    var target = inPlace ? path : order.folder() + parts + path;
+    boolean isLatest = !version.isInParts() && version.equals(ofPath.getFirst());
+    var target = isLatest ? order.folder() + path : aside(version);
     try {
-      if (!inPlace && files.head(target).filter(it -> isCopy(it, version)).isPresent()) {
+      if (order.inPlace() && isLatest && mayReplace(version, there)) {
+        return replace(there, ofPath, spans);
+      }
+      if (files.head(target).filter(it -> isCopy(it, version)).isPresent()) {
         return told(version, State.PRESENT, target, "");
       }
-      store(version, spans, target, inPlace ? unchanged(there) : new Precondition.Absent());
+      store(version, spans, target, new Precondition.Absent());
       return told(version, version.isInParts() ? State.JOINED : State.RECOVERED, target, "");
     } catch (ClusterException e) {
       if (e.code() == Code.UNREACHABLE || e.code() == Code.NOT_LEADER) {
@@ -211,6 +219,45 @@ public final class FileRecovery {
       }
       return told(version, State.LOST, "", String.valueOf(e.getMessage()));
     }
+  }
+
+  /// Puts the first of `ofPath` at its own path.
+  private RecoveredFile replace(Optional<FileVersion> there, List<Version> ofPath, LostSpans spans)
+      throws IOException {
+    var version = ofPath.getFirst();
+    var path = version.name().path();
+    var others = new LinkedHashSet<String>();
+    ofPath.stream().skip(1).map(this::aside).forEach(others::add);
+    var old = there.filter(it -> !it.deleteMarker() && !it.etag().equals(version.etag()));
+    if (old.isPresent()) {
+      others.add(keep(old.get()));
+    }
+    store(version, spans, path, unchanged(there));
+    return told(version, others.isEmpty() ? State.RECOVERED : State.CONTESTED, path, String.join(", ", others));
+  }
+
+  /// Copies a file that is about to be replaced, which moves no bytes, and says where to. One whose
+  /// bytes are away for now is kept too, but not one whose bytes are gone.
+  private String keep(FileVersion old) throws IOException {
+    if (isMissing(old)) {
+      return "the file of the backup, which is missing";
+    }
+    var target = earlier(old.etag(), old.path());
+    if (!order.dryRun() && files.head(target).filter(it -> it.etag().equals(old.etag())).isEmpty()) {
+      files.copy(old.id(), target, null, new Precondition.Absent());
+    }
+    return target;
+  }
+
+  private String aside(Version version) {
+    var name = version.name();
+    return version.isInParts()
+        ? "%supload-%d/%s".formatted(order.folder(), name.upload(), name.path())
+        : earlier(version.etag(), name.path());
+  }
+
+  private String earlier(String etag, String path) {
+    return "%searlier-%s/%s".formatted(order.folder(), etag, path);
   }
 
   private void store(Version version, LostSpans spans, String target, Precondition precondition)
@@ -230,8 +277,12 @@ public final class FileRecovery {
   }
 
   private boolean isReadable(FileVersion file) throws IOException {
-    return !(report.missingFiles().contains(file.path()) && isOfTheBackup(file))
+    return !isMissing(file)
         && admin.call(new FileRequest.GetHealth(file.id())).state() != FileHealth.State.UNAVAILABLE;
+  }
+
+  private boolean isMissing(FileVersion file) {
+    return report.missingFiles().contains(file.path()) && isOfTheBackup(file);
   }
 
   private boolean isOfTheBackup(FileVersion file) {

@@ -7,7 +7,7 @@ import java.time.Instant;
 /// @param path to which it was uploaded
 /// @param uploadedAt by the clock of the machine that did it
 /// @param storedAs the path that it has now, or would get
-/// @param problem why it is [State#LOST]; else empty
+/// @param problem why it is [State#LOST], or where the other contents are if it is [State#CONTESTED]; else empty
 public record RecoveredFile(
     String path, long sizeBytes, Instant uploadedAt, State state, String storedAs, String problem) {
   /// How it has ended.
@@ -16,6 +16,9 @@ public record RecoveredFile(
     PRESENT,
     /// It is stored again, and has the checksums of its upload.
     RECOVERED,
+    /// The same, at its own path, which has had another content. Nothing tells whether its upload
+    /// was refused, so the other is kept as a file of its own.
+    CONTESTED,
     /// The parts of its upload are stored as one file. Nothing tells whether more were to follow.
     JOINED,
     /// Not all of its bytes can be read, or it cannot be stored.
