@@ -76,6 +76,10 @@ class AddingDisksTest {
         .until(() ->
             disks().stream().anyMatch(it -> it.name().equals("disk-2") && it.usedBytes() > 0));
 
+    configure(List.of(Map.of("name", "disk-1", "capacity", "600G"), disk("disk-2", empty), small));
+    assertThat(cluster.lumeo(ADD)).contains("has grown disk-1").doesNotContain("next start");
+    await().atMost(Timeouts.HANG).until(() -> disks().getFirst().capacityBytes() == 600L << 30);
+
     cluster.nodes().stop(NODE);
     var foreign = folder.resolve("foreign");
     Files.createFile(foreign.resolve("owner.datanode-9@elsewhere"));

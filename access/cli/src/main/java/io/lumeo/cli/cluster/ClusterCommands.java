@@ -1,5 +1,6 @@
 package io.lumeo.cli.cluster;
 
+import java.util.ArrayList;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.Printer;
@@ -294,7 +295,8 @@ public final class ClusterCommands {
       name = "add-disks",
       description = {
         "Has a datanode use the disks that are new in its configuration file, without a restart.",
-        "First mount each on an empty folder, and name it under 'disks' in that file."
+        "First mount each on an empty folder, and name it under 'disks' in that file.",
+        "A disk whose 'capacity' is raised there grows."
       })
   void addDisks(
       @Mixin ClusterOptions options,
@@ -312,12 +314,17 @@ public final class ClusterCommands {
           "what the file changes of %s holds from the next start of %s on"
               .formatted(String.join(", ", disks.changed()), node));
     }
-    printer(options)
-        .done(
-            disks.added().isEmpty()
-                ? "%s has no new disk under 'disks' in its configuration file".formatted(node)
-                : "%s now also uses %s".formatted(node, String.join(", ", disks.added())),
-            disks);
+    var news = new ArrayList<String>();
+    if (!disks.added().isEmpty()) {
+      news.add("now also uses " + String.join(", ", disks.added()));
+    }
+    if (!disks.grown().isEmpty()) {
+      news.add("has grown " + String.join(", ", disks.grown()));
+    }
+    if (news.isEmpty()) {
+      news.add("has no new disk under 'disks' in its configuration file");
+    }
+    printer(options).done(node + " " + String.join(" and ", news), disks);
   }
 
   @Command(

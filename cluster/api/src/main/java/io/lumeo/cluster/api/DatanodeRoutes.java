@@ -28,9 +28,10 @@ public record DatanodeRoutes(
   /// What has come of the disks in a datanode's configuration file.
   ///
   /// @param added the names of those that it uses from now on
+  /// @param grown those that have a larger capacity from now on
   /// @param changed those that the file describes differently or not at all, which holds from its
   ///   next start on
-  public record AddedDisks(List<String> added, List<String> changed) {}
+  public record AddedDisks(List<String> added, List<String> grown, List<String> changed) {}
 
   /// Where a running datanode gets more disks.
   @FunctionalInterface
@@ -44,7 +45,7 @@ public record DatanodeRoutes(
         Route.admin(
             "POST",
             "/api/v1/disks",
-            "Adds the disks that are new in its configuration file.",
+            "Adds the disks that are new in its configuration file, and grows those with a larger capacity.",
             AddedDisks.class,
             _ -> newDisks.add()),
         Route.admin(

@@ -60,6 +60,11 @@ final class CountedStore implements ExtentStore {
     }
   }
 
+  /// See [LoggedStore#growTo].
+  void growTo(long capacityBytes) throws IOException {
+    store.growTo(capacityBytes);
+  }
+
   /// Only one of those who flush waits for the counter.
   @Override
   public void flush() throws IOException {

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.storage.Words;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.api.DatanodeRoutes;
 import io.lumeo.cluster.datanode.Datanode;
@@ -78,7 +79,7 @@ final class OpenDisks {
     return List.copyOf(failed);
   }
 
-  /// Reads the configuration file again, and opens the disks that are new in it. If one of their
+  /// Reads the configuration file again, opens the disks that are new in it, and grows those whose capacity it raises. If one of their
   /// folders is refused, none is opened. If one fails to open, those before it stay, and the
   /// failure names them.
   ///
@@ -99,7 +100,6 @@ final class OpenDisks {
         fresh.add(disk);
       }
     }
-    var changed = role.disks().stream().filter(disk -> !wanted.disks().contains(disk)).toList();
     if (!fresh.isEmpty()) {
       requireKept(wanted.disks());
     }
@@ -122,7 +122,32 @@ final class OpenDisks {
       node.reconfigure(role);
       LOG.log(Level.INFO, "the disk {0} in {1} is added", disk.name(), disk.folder());
     }
-    return new DatanodeRoutes.AddedDisks(names(fresh), names(changed));
+    var grown = new ArrayList<Disk>();
+    for (var disk : wanted.disks()) {
+      if (grow(disk)) {
+        grown.add(disk);
+      }
+    }
+    var changed = role.disks().stream().filter(disk -> !wanted.disks().contains(disk)).toList();
+    return new DatanodeRoutes.AddedDisks(names(fresh), names(grown), names(changed));
+  }
+
+  /// False unless the disk is open, and a larger capacity is all that is new about it.
+  private boolean grow(Disk wanted) throws IOException {
+    var store = counted.get(wanted.name());
+    var disks = new ArrayList<>(role.disks());
+    int index = names(disks).indexOf(wanted.name());
+    if (store == null
+        || wanted.capacityBytes() < store.capacityBytes() + Geometry.STANDARD.blockBytes()
+        || !wanted.equals(Records.with(disks.get(index), "capacityBytes", wanted.capacityBytes()))) {
+      return false;
+    }
+    store.growTo(wanted.capacityBytes());
+    disks.set(index, wanted);
+    role = Records.with(role, "disks", List.copyOf(disks));
+    node.reconfigure(role);
+    LOG.log(Level.INFO, "the disk {0} has grown to {1}", wanted.name(), Words.bytes(store.capacityBytes()));
+    return true;
   }
 
   /// Who writes `disks` for the first time may forget the one that the datanode has had without.

@@ -27,7 +27,12 @@ import java.util.function.Predicate;
 public final class LoggedStore implements ExtentStore {
   private static final System.Logger LOG = System.getLogger(LoggedStore.class.getName());
 
+  /// A store grows by at most so many blocks in one batch, whose bitmaps must fit the log.
+  private static final long GROWTH_STEP_BLOCKS = 1 << 20;
+
   private final StoreFiles files;
+  private final Geometry geometry;
+  private final Pool pool;
   private final long blockBytes;
   private final Health health;
   private final Journal journal;
@@ -113,12 +118,12 @@ public final class LoggedStore implements ExtentStore {
 
   /// @param background runs checkpoints, and flushes of streams
   LoggedStore(StoreFiles files, StoreFormat format, Executor background) throws IOException {
-    var geometry = format.geometry();
+    this.geometry = format.geometry();
     this.files = files;
     this.blockBytes = geometry.blockBytes();
     this.health = new Health(files.get(Part.DATA).name());
     this.journal = new Journal(files, Replay.run(files, geometry), background, health);
-    var pool =
+    this.pool =
         Pool.open(
             checkedMetadata(),
             new ChecksummedDevice(journal, geometry.blockBytes()),
@@ -126,8 +131,7 @@ public final class LoggedStore implements ExtentStore {
             new StoppedClock());
     this.table = new ExtentTable(journal, pool, geometry.extentBytes());
     if (format.capacityBytes() > pool.status().dataTotalBytes()) {
-      files.get(Part.CHECKSUMS).growTo(ChecksummedDevice.checksumBytes(format.capacityBytes()));
-      files.get(Part.DATA).growTo(format.capacityBytes());
+      growFiles(format.capacityBytes());
       pool.extendData(format.capacityBytes());
     }
     this.space = new Space(pool, files);
@@ -349,6 +353,28 @@ public final class LoggedStore implements ExtentStore {
   }
 
   // The store
+
+  /// Grows it durably while it serves, unless it is that large already. The files are sparse. For
+  /// one caller at a time.
+  ///
+  /// @param capacityBytes is rounded down to whole blocks
+  /// @throws StorageException.InvalidArgument if no store can be so large
+  public void growTo(long capacityBytes) throws IOException {
+    long wanted = StoreFormat.of(capacityBytes, geometry).capacityBytes();
+    health.require();
+    growFiles(wanted);
+    while (space.capacityBytes() < wanted) {
+      long next = Math.min(wanted, space.capacityBytes() + GROWTH_STEP_BLOCKS * blockBytes);
+      transactions.change(() -> pool.extendData(next));
+      space.count();
+      transactions.flush();
+    }
+  }
+
+  private void growFiles(long capacityBytes) throws IOException {
+    files.get(Part.CHECKSUMS).growTo(ChecksummedDevice.checksumBytes(capacityBytes));
+    files.get(Part.DATA).growTo(capacityBytes);
+  }
 
   @Override
   public long capacityBytes() {

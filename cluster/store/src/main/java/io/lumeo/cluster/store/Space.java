@@ -25,7 +25,7 @@ final class Space {
   private final Pool pool;
   private final StoreFiles files;
   private final long blockBytes;
-  private final long totalBlocks;
+  private volatile long totalBlocks;
   private volatile long usedBlocks;
   private volatile long snapshotTicksLeft;
   private volatile boolean metadataLow;
@@ -35,7 +35,6 @@ final class Space {
     this.pool = pool;
     this.files = files;
     this.blockBytes = pool.status().dataBlockBytes();
-    this.totalBlocks = pool.status().dataTotalBlocks();
     count();
   }
 
@@ -110,6 +109,7 @@ final class Space {
   /// Takes over what the pool says.
   synchronized void count() {
     var status = pool.status();
+    totalBlocks = status.dataTotalBlocks();
     usedBlocks = status.dataUsedBlocks();
     snapshotTicksLeft = status.snapshotTicksLeft();
     metadataLow =

@@ -150,6 +150,24 @@ class LoggedStoreTest {
     }
   }
 
+  @SeededTest(seeds = 3, nightly = 100)
+  void aFullStoreGrowsDurablyWhileItIsOpen(Random random) throws IOException {
+    var disks = Disks.formatted(2);
+    var store = disks.open();
+    store.create(1, 0, HEADER);
+    store.write(1, 0, filled(2 * BLOCK, 1));
+    assertThatThrownBy(() -> store.write(1, 2 * BLOCK, filled(BLOCK, 1)))
+        .isInstanceOf(StorageException.OutOfSpace.class);
+
+    store.growTo(4 * BLOCK + 1);
+    store.growTo(BLOCK);
+    store.write(1, 2 * BLOCK, filled(2 * BLOCK, 1));
+    assertThat(disks.crash(random).open().capacityBytes()).isEqualTo(4 * BLOCK);
+
+    store.flush();
+    assertThat(holds(disks.crash(random).open(), 1, 0, 4 * BLOCK, 1)).isTrue();
+  }
+
   @Test
   void theMetadataGrowsWithTheExtents() throws IOException {
     try (var store = open(8)) {
