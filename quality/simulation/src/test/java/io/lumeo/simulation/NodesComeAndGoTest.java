@@ -128,6 +128,22 @@ class NodesComeAndGoTest {
     it.assertFilled(it.volume, 1);
   }
 
+  @SeededTest(seeds = 2, nightly = 100)
+  void aRebalanceMovesWhatIsReservedAndWasNeverWritten(Random random) throws IOException {
+    var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1), 1, thin(2));
+    it.cluster.create("unwritten", 24, thick(2));
+    join(it, "datanode-4");
+    long allocated = it.status().space().allocatedBytes();
+
+    it.cluster.call(new AdminRequest.Rebalance(true));
+    it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().rebalancing());
+
+    var each = it.status().datanodes().stream().map(node -> node.space().allocatedBytes()).toList();
+    assertThat(Collections.max(each) - Collections.min(each))
+        .isLessThanOrEqualTo(Shape.SMALL.diskBytes() / 20);
+    assertThat(it.status().space().allocatedBytes()).isEqualTo(allocated);
+  }
+
   @SeededTest(seeds = 3, nightly = 100)
   void aRebalanceShowsItsProgressAndCanBeStopped(Random random) throws IOException {
     var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1), 24, thin(2));

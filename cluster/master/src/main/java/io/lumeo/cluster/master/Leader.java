@@ -51,7 +51,8 @@ final class Leader implements Office {
     var relocations = new Relocations(term, detector, drains, syncs, mending);
     overflows = new Overflows(term, detector, drains, relocations);
     var repair = new RepairScheduler(term, detector, relocations);
-    var rebalancer = new Rebalancer(term, relocations, repair, inventories);
+    var scans = new Scans(term, inventories);
+    var rebalancer = new Rebalancer(term, relocations, repair, inventories, scans);
     var coder = new Coder(term);
     files = new FileService(term, coder, mending);
 
@@ -76,7 +77,7 @@ final class Leader implements Office {
             submissions,
             new Salvages(term, detector, mending, submissions),
             new Membership(term, gateways),
-            new Scans(term, inventories),
+            scans,
             backups,
             rebalancer,
             () -> new StatusReport(settings, term.state(), term.log().status()).current(sources));

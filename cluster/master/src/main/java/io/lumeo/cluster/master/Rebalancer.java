@@ -1,5 +1,9 @@
 package io.lumeo.cluster.master;
 
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.metadata.Extent;
+import java.util.List;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.Move;
@@ -26,17 +30,19 @@ final class Rebalancer {
   private final Relocations relocations;
   private final RepairScheduler repair;
   private final Inventories inventories;
+  private final Scans scans;
   private final Crowding crowding;
   private CompletableFuture<Done> setting = Futures.done();
   private boolean moving;
   private @Nullable Setback setback;
 
-  Rebalancer(Term term, Relocations relocations, RepairScheduler repair, Inventories inventories) {
+  Rebalancer(Term term, Relocations relocations, RepairScheduler repair, Inventories inventories, Scans scans) {
     this.term = term;
     this.state = term.state();
     this.relocations = relocations;
     this.repair = repair;
     this.inventories = inventories;
+    this.scans = scans;
     this.crowding = new Crowding(term);
     term.every(term.timings().heartbeat(), this::moveNext);
   }
@@ -111,6 +117,10 @@ final class Rebalancer {
 
   /// The next move must be chosen on what this one has left, so it ends with the source's report.
   private CompletableFuture<Done> make(Move move, String purpose, BooleanSupplier wanted) {
+    var first = state.extent(move.pids().getFirst()).orElseThrow();
+    if (first.generation() == 0) {
+      return moveReservation(first, move.from());
+    }
     var steps = Futures.done();
     for (long pid : move.pids()) {
       steps = steps.thenCompose(_ -> relocations.copy(pid, move.to(), purpose, wanted));
@@ -126,5 +136,17 @@ final class Rebalancer {
           return term.ask(move.from(), request, term.timings().down());
         })
         .thenCompose(_ -> inventories.refresh());
+  }
+
+  /// Gives the place up, and the scan takes the best other. They are proposed together, so that as a
+  /// rule nothing comes between them and takes the room.
+  private CompletableFuture<Done> moveReservation(Extent extent, String from) {
+    var dropped = term.commit(new Command.DropReplica(extent.pid(), extent.version(), from, false));
+    return Futures.all(List.of(dropped, scans.scan()))
+        .thenCompose(_ ->
+            state.extent(extent.pid()).filter(it -> !it.thin() && it.located().size() < it.replicas()).isEmpty()
+                ? Futures.done()
+                : ClusterException.failure(
+                    Code.BUSY, "no further datanode has room; add a disk or a datanode, or delete volumes"));
   }
 }

@@ -29,7 +29,8 @@ final class Scans {
     }
   }
 
-  private CompletableFuture<Done> scan() {
+  /// On the last reports.
+  CompletableFuture<Done> scan() {
     return term.commit(new Command.Scan())
         .thenCompose(_ -> term.state().scanIsUnfinished() ? scan() : Futures.done());
   }

@@ -151,21 +151,39 @@ final class Balance {
   }
 
   /// The candidates begin at another pid with each decision, so that none is overlooked for good.
+  /// Reservations go first, for nothing has to be copied.
   private Optional<Move> moveOff(NodeRow from, List<NodeRow> targets) {
     long afterPid = Math.floorMod(tables.decision * CANDIDATES, tables.lastPid + 1);
     var candidates = new LinkedHashSet<>(tables.rows(from.located, afterPid, CANDIDATES));
     candidates.addAll(tables.rows(from.located, 0, CANDIDATES - candidates.size()));
+    for (var extent : candidates) {
+      var to = isReservation(extent) ? new Placement(tables).insteadOf(from, extent) : null;
+      if (to != null && targets.contains(to) && evensOut(tables.geometry.extentBytes(), from, to)) {
+        return Optional.of(move(List.of(extent), from, to));
+      }
+    }
     for (var root : candidates) {
       if (!Placement.holdsParent(from, root)) {
         var family = family(root, from);
         for (var to : targets) {
-          if (evensOut(family, from, to)) {
+          if (evensOut(movedBytes(family, from, to).orElse(0), from, to)) {
             return Optional.of(move(family, from, to));
           }
         }
       }
     }
     return Optional.empty();
+  }
+
+  /// Whether it is thick, was never opened, and has all its places.
+  private boolean isReservation(ExtentRow extent) {
+    return extent.generation == 0
+        && extent.pending == 0
+        && extent.referrers > 0
+        && !extent.isThin()
+        && extent.wanted() == extent.provisioning
+        && extent.places.length == extent.lineage.replicas
+        && tables.ledger.soundReplicas(extent) == extent.places.length;
   }
 
   /// An extent and its descendants on a datanode, which share blocks there.
@@ -182,8 +200,7 @@ final class Balance {
   }
 
   /// The target must not end up fuller than the source, or the move would be made back.
-  private boolean evensOut(List<ExtentRow> family, NodeRow from, NodeRow to) {
-    long bytes = movedBytes(family, from, to).orElse(0);
+  private static boolean evensOut(long bytes, NodeRow from, NodeRow to) {
     return bytes > 0 && to.space.fullness(bytes) <= from.space.fullness(-bytes);
   }
 

@@ -66,6 +66,18 @@ final class Placement {
     return complete(extent, need(extent.admitted(), false), NodeRow::keepsReplicas);
   }
 
+  /// Where [#forStranded] would put the reservation that `from` gives up. Null if nowhere, or if
+  /// `from` is the better place, and might get it back.
+  @Nullable NodeRow insteadOf(NodeRow from, ExtentRow extent) {
+    var others = tables.located(extent);
+    others.remove(from);
+    var candidates = new ArrayList<>(tables.nodes.values());
+    candidates.remove(from);
+    var to = best(candidates, extent, others, need(extent.admitted(), false));
+    boolean seeksLocal = seeksLocal(extent, others);
+    return to != null && rank(to, extent, others, seeksLocal) <= rank(from, extent, others, seeksLocal) ? to : null;
+  }
+
   Target further(ExtentRow extent, Set<String> avoid) {
     var located = tables.located(extent);
     var others = new ArrayList<NodeRow>();
@@ -171,10 +183,7 @@ final class Placement {
 
   private static @Nullable NodeRow best(
       Collection<NodeRow> candidates, ExtentRow extent, List<NodeRow> others, Need need) {
-    boolean seeksLocal = true;
-    for (var other : others) {
-      seeksLocal &= !other.isLocalTo(extent.lineage);
-    }
+    boolean seeksLocal = seeksLocal(extent, others);
     NodeRow best = null;
     long bestRank = 0;
     for (var node : candidates) {
@@ -189,6 +198,15 @@ final class Placement {
       }
     }
     return best;
+  }
+
+  private static boolean seeksLocal(ExtentRow extent, List<NodeRow> others) {
+    for (var other : others) {
+      if (other.isLocalTo(extent.lineage)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /// Lower is better; each criterion outweighs all that follow it.
