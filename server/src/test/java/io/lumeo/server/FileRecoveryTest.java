@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.backup.Folders;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Precondition;
@@ -58,7 +58,8 @@ class FileRecoveryTest {
         put(files, "replaced", 15);
         forge(admin, files, put(files, "replaced", 20));
         var refused = new ByteArrayInputStream(new byte[1]);
-        assertThatThrownBy(() -> files.put("locked", refused, 1, Map.of(), new Precondition.Absent()))
+        assertThatThrownBy(
+                () -> files.put("locked", refused, 1, Map.of(), new Precondition.Absent()))
             .isInstanceOf(ClusterException.class);
         put(files, "一/whole spans", 2 * SPAN);
         upload = files.beginUpload("parts", Map.of()).id();
@@ -80,7 +81,8 @@ class FileRecoveryTest {
         assertThat(files.head("lost+found/replaced")).isEmpty();
         assertThat(cluster.refused(ExitCode.USAGE, "cluster recover-files --in-place"))
             .contains("--yes");
-        var kept = "lost+found/earlier-%s/locked".formatted(files.head("locked").orElseThrow().etag());
+        var kept =
+            "lost+found/earlier-%s/locked".formatted(files.head("locked").orElseThrow().etag());
         assertThat(cluster.lumeo("cluster recover-files --in-place --discard --yes"))
             .contains("if this upload was refused, the right content is in " + kept)
             .contains("its end may be missing", "as lost+found/earlier-")

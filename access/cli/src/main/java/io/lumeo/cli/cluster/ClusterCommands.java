@@ -1,6 +1,5 @@
 package io.lumeo.cli.cluster;
 
-import java.util.ArrayList;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.Printer;
@@ -21,6 +20,7 @@ import io.lumeo.storage.Units;
 import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -24,7 +24,8 @@ final class RecoveryText {
               Column.text("UPLOADED", it -> it.uploadedAt().truncatedTo(ChronoUnit.SECONDS)),
               Column.text("IS", file -> Printer.oneLine(meaning(file, dryRun)))));
     }
-    printer.line("empty files and copies that were made since the backup leave no trace: make them again");
+    printer.line(
+        "empty files and copies that were made since the backup leave no trace: make them again");
     result.problems().forEach(problem -> printer.line(Printer.oneLine(problem)));
   }
 
@@ -34,7 +35,8 @@ final class RecoveryText {
     return switch (file.state()) {
       case PRESENT -> "there already" + as;
       case RECOVERED -> toBe + "recovered" + as;
-      case CONTESTED -> toBe + "recovered; if this upload was refused, the right content is in " + file.problem();
+      case CONTESTED ->
+          toBe + "recovered; if this upload was refused, the right content is in " + file.problem();
       case JOINED -> toBe + "joined from parts" + as + "; its end may be missing";
       case LOST -> "lost: " + file.problem();
     };

@@ -10,10 +10,10 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /// Keeps the leader's entries from a follower whose log is at its [LogBound].
 ///
-/// Ratis has no way to say "later", and a follower that stayed silent would cause elections. So
-/// the message goes on without its entries, and names as the one before them an entry that nobody
-/// has. Raft's own check then fails: the follower has heard its leader, changes nothing, and
-/// answers from where the leader is to try again, which that does after a pause.
+/// Ratis has no way to say "later", and a follower that stayed silent would cause elections. So the
+/// message goes on without its entries, and names as the one before them an entry that nobody has.
+/// Raft's own check then fails: the follower has heard its leader, changes nothing, and answers
+/// from where the leader is to try again, which that does after a pause.
 record BoundedAppends(LogBound bound) implements ServerInterceptor {
   private static final long NO_SUCH_TERM = Long.MAX_VALUE;
 
@@ -34,7 +34,8 @@ record BoundedAppends(LogBound bound) implements ServerInterceptor {
     if (append.getEntriesCount() == 0 || bound.admit(append.getEntriesList())) {
       return append;
     }
-    var unknown = TermIndexProto.newBuilder().setTerm(NO_SUCH_TERM).setIndex(append.getEntries(0).getIndex());
+    var unknown =
+        TermIndexProto.newBuilder().setTerm(NO_SUCH_TERM).setIndex(append.getEntries(0).getIndex());
     return append.toBuilder().clearEntries().setPreviousLog(unknown).build();
   }
 }

@@ -80,7 +80,8 @@ final class LogBound {
     if (creditBytes < bytes && !snapshotsFail) {
       // Those before the start are deleted before anything more is written.
       long start = log.getStartIndex();
-      var segments = segments().stream().filter(it -> start >= 0 && it.lastIndex() >= start).toList();
+      var segments =
+          segments().stream().filter(it -> start >= 0 && it.lastIndex() >= start).toList();
       creditBytes =
           maxBytes
               - segments.stream().mapToLong(Segment::bytes).sum()
@@ -125,7 +126,8 @@ final class LogBound {
       return Stream.of();
     }
     var last = name.group(1);
-    return Stream.of(new Segment(last == null ? Long.MAX_VALUE : Long.parseLong(last), file.length()));
+    return Stream.of(
+        new Segment(last == null ? Long.MAX_VALUE : Long.parseLong(last), file.length()));
   }
 
   /// With its length and checksum.

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.consensus;
 
-import org.apache.ratis.server.raftlog.RaftLog;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.BufferedInputStream;
@@ -22,6 +21,7 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.consensus;
 
-import java.util.ArrayDeque;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.Consensus;
 import io.lumeo.cluster.network.Credentials;
@@ -13,6 +12,7 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -84,6 +84,7 @@ final class RatisLog implements Consensus.Log {
   private boolean confirming;
   private long bytesSinceSnapshot;
 
+  @SuppressWarnings("ArrayRecordComponent") // it is never compared
   private record Proposal(byte[] command, CompletableFuture<Object> result) {}
 
   private RatisLog(
@@ -276,8 +277,10 @@ final class RatisLog implements Consensus.Log {
                 (reply, thrown) -> {
                   bound.ended(proposal.command());
                   if (proposals.remove(callId) != null) {
-                    proposal.result().completeExceptionally(
-                        notLeader(thrown == null ? reply.getException() : thrown));
+                    proposal
+                        .result()
+                        .completeExceptionally(
+                            notLeader(thrown == null ? reply.getException() : thrown));
                   }
                 },
                 this::toLoop);
@@ -397,7 +400,8 @@ final class RatisLog implements Consensus.Log {
       }
       if (reply.getLogIndex() < 0) {
         throw new ClusterException(
-            ClusterException.Code.FAILED, "the snapshot cannot be written; the master's log says why");
+            ClusterException.Code.FAILED,
+            "the snapshot cannot be written; the master's log says why");
       }
       return reply.getLogIndex();
     });
@@ -421,7 +425,10 @@ final class RatisLog implements Consensus.Log {
           _ -> makingRoom = false,
           failure -> {
             makingRoom = false;
-            LOG.log(Level.WARNING, "the log is full and waits for a snapshot: {0}", failure.getMessage());
+            LOG.log(
+                Level.WARNING,
+                "the log is full and waits for a snapshot: {0}",
+                failure.getMessage());
           });
     }
   }
@@ -474,7 +481,10 @@ final class RatisLog implements Consensus.Log {
     public void snapshotEnded(@Nullable IOException failure) {
       bound.snapshotsFail(failure != null);
       if (failure != null) {
-        LOG.log(Level.ERROR, "no snapshot can be written, and the log grows until one can: {0}", failure.toString());
+        LOG.log(
+            Level.ERROR,
+            "no snapshot can be written, and the log grows until one can: {0}",
+            failure.toString());
       }
     }
 

@@ -140,8 +140,11 @@ final class RatisGroup implements AutoCloseable {
 
   /// One whose snapshot is held up cannot be asked.
   Server leader() {
-    return until(
-        () -> running().stream().filter(it -> it.state().saving.isDone()).filter(it -> it.ask(ReplicatedLog::leadingTerm) > 0).findFirst());
+    return until(() ->
+        running().stream()
+            .filter(it -> it.state().saving.isDone())
+            .filter(it -> it.ask(ReplicatedLog::leadingTerm) > 0)
+            .findFirst());
   }
 
   /// Asks whoever leads until it succeeds: on a busy machine there may be an election at any time.

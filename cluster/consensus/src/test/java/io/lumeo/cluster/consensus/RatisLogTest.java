@@ -4,15 +4,13 @@ import static io.lumeo.cluster.consensus.RatisGroup.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.function.Function;
-import java.util.concurrent.atomic.AtomicLong;
-import io.lumeo.testing.Timeouts;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +18,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -37,7 +37,8 @@ import org.junit.jupiter.api.io.TempDir;
 class RatisLogTest {
   private static final int SMALL = 16;
   private static final int LARGE = ReplicatedLog.MAX_COMMAND_BYTES;
-  private static final long MOST_LOG_BYTES = RatisGroup.MAX_LOG_BYTES + RatisGroup.MAX_LOG_BYTES / 8;
+  private static final long MOST_LOG_BYTES =
+      RatisGroup.MAX_LOG_BYTES + RatisGroup.MAX_LOG_BYTES / 8;
 
   @TempDir Path folder;
 
@@ -127,7 +128,8 @@ class RatisLogTest {
 
   /// The follower's snapshot never ends meanwhile, and it would not stand for election.
   @Test
-  void noLogOutgrowsItsBoundByMoreThanASegmentAndASlowSnapshotHoldsUpNobodyElse() throws IOException {
+  void noLogOutgrowsItsBoundByMoreThanASegmentAndASlowSnapshotHoldsUpNobodyElse()
+      throws IOException {
     var saving = new CompletableFuture<Boolean>();
     try (var group = new RatisGroup(folder, "a", "b", "c")) {
       group.stop("c");
@@ -140,13 +142,15 @@ class RatisLogTest {
           group.commit("word" + i, LARGE);
           assertBounded(group);
         }
+
+        saving.complete(true);
+        group.commit("back", SMALL);
+        assertThat(group.agreed("back")).startsWith("all").contains("word0");
+        assertBounded(group);
       } finally {
         saving.complete(true);
+        group.stop("c"); // first: as the leader it would take its long timeout to hand over
       }
-
-      group.commit("back", SMALL);
-      assertThat(group.agreed("back")).startsWith("all").contains("word0");
-      assertBounded(group);
     }
   }
 
@@ -158,10 +162,13 @@ class RatisLogTest {
       Function<ReplicatedLog, CompletableFuture<Done>> burst =
           log ->
               CompletableFuture.allOf(
-                  Stream.generate(() -> log.propose(new byte[LARGE]))
-                      .limit(2 * RatisGroup.MAX_LOG_BYTES / LARGE)
-                      .map(it -> it.thenRun(() -> most.accumulateAndGet(logBytes(group.folder("a")), Math::max)))
-                      .toArray(CompletableFuture<?>[]::new)).thenApply(_ -> Done.DONE);
+                      Stream.generate(() -> log.propose(new byte[LARGE]))
+                          .limit(2 * RatisGroup.MAX_LOG_BYTES / LARGE)
+                          .map(it ->
+                              it.thenRun(() ->
+                                  most.accumulateAndGet(logBytes(group.folder("a")), Math::max)))
+                          .toArray(CompletableFuture<?>[]::new))
+                  .thenApply(_ -> Done.DONE);
 
       group.atLeader(burst);
       assertThat(most.get()).isBetween((long) LARGE, MOST_LOG_BYTES);

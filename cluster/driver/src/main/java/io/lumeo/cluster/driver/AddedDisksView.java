@@ -8,4 +8,5 @@ import java.util.List;
 /// @param grown those that have a larger capacity from now on
 /// @param changed those that the file describes differently or not at all, which holds from its
 ///   next start on
-public record AddedDisksView(String node, List<String> added, List<String> grown, List<String> changed) {}
+public record AddedDisksView(
+    String node, List<String> added, List<String> grown, List<String> changed) {}

@@ -218,7 +218,8 @@ public final class ClusterAdministration {
             client ->
                 new ApiCall(client.credentials(), Peer.Role.DATANODE, address, DISK_PATIENCE)
                     .post("/api/v1/disks"));
-    return new AddedDisksView(node, names(answer.get("added")), names(answer.get("grown")), names(answer.get("changed")));
+    return new AddedDisksView(
+        node, names(answer.get("added")), names(answer.get("grown")), names(answer.get("changed")));
   }
 
   /// An upgrade to the version of this program, which has not begun.

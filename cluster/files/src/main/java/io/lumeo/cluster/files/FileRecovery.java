@@ -3,7 +3,6 @@ package io.lumeo.cluster.files;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
-import java.util.LinkedHashSet;
 import io.lumeo.cluster.files.LostSegments.Lost;
 import io.lumeo.cluster.files.NoteScan.Noted;
 import io.lumeo.cluster.files.RecoveredFile.State;
@@ -23,8 +22,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -168,7 +167,9 @@ public final class FileRecovery {
   /// Uploads in parts come last, for they never go to their own path.
   private static Collection<List<Version>> latestFirstByPath(List<Version> versions) {
     return versions.stream()
-        .sorted(Comparator.comparing(Version::isInParts).thenComparing(Version::at, Comparator.reverseOrder()))
+        .sorted(
+            Comparator.comparing(Version::isInParts)
+                .thenComparing(Version::at, Comparator.reverseOrder()))
         .collect(groupingBy(it -> it.name().path(), TreeMap::new, toList()))
         .values();
   }
@@ -192,7 +193,8 @@ public final class FileRecovery {
     return lost;
   }
 
-  /// A later upload may have been refused, so earlier ones are kept too, and so is what it replaces.
+  /// A later upload may have been refused, so earlier ones are kept too, and so is what it
+  /// replaces.
   ///
   /// @param ofPath all of its path, the latest first
   private RecoveredFile recover(Version version, List<Version> ofPath, LostSpans spans)
@@ -233,7 +235,11 @@ public final class FileRecovery {
       others.add(keep(old.get()));
     }
     store(version, spans, path, unchanged(there));
-    return told(version, others.isEmpty() ? State.RECOVERED : State.CONTESTED, path, String.join(", ", others));
+    return told(
+        version,
+        others.isEmpty() ? State.RECOVERED : State.CONTESTED,
+        path,
+        String.join(", ", others));
   }
 
   /// Copies a file that is about to be replaced, which moves no bytes, and says where to. One whose
@@ -243,7 +249,8 @@ public final class FileRecovery {
       return "the file of the backup, which is missing";
     }
     var target = earlier(old.etag(), old.path());
-    if (!order.dryRun() && files.head(target).filter(it -> it.etag().equals(old.etag())).isEmpty()) {
+    if (!order.dryRun()
+        && files.head(target).filter(it -> it.etag().equals(old.etag())).isEmpty()) {
       files.copy(old.id(), target, null, new Precondition.Absent());
     }
     return target;

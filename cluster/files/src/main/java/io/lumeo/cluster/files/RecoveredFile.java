@@ -7,7 +7,8 @@ import java.time.Instant;
 /// @param path to which it was uploaded
 /// @param uploadedAt by the clock of the machine that did it
 /// @param storedAs the path that it has now, or would get
-/// @param problem why it is [State#LOST], or where the other contents are if it is [State#CONTESTED]; else empty
+/// @param problem why it is [State#LOST], or where the other contents are if it is
+///   [State#CONTESTED]; else empty
 public record RecoveredFile(
     String path, long sizeBytes, Instant uploadedAt, State state, String storedAs, String problem) {
   /// How it has ended.

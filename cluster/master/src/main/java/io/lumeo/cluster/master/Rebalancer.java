@@ -1,17 +1,17 @@
 package io.lumeo.cluster.master;
 
-import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.metadata.Extent;
-import java.util.List;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Move;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -36,7 +36,12 @@ final class Rebalancer {
   private boolean moving;
   private @Nullable Setback setback;
 
-  Rebalancer(Term term, Relocations relocations, RepairScheduler repair, Inventories inventories, Scans scans) {
+  Rebalancer(
+      Term term,
+      Relocations relocations,
+      RepairScheduler repair,
+      Inventories inventories,
+      Scans scans) {
     this.term = term;
     this.state = term.state();
     this.relocations = relocations;
@@ -138,15 +143,19 @@ final class Rebalancer {
         .thenCompose(_ -> inventories.refresh());
   }
 
-  /// Gives the place up, and the scan takes the best other. They are proposed together, so that as a
-  /// rule nothing comes between them and takes the room.
+  /// Gives the place up, and the scan takes the best other. They are proposed together, so that as
+  /// a rule nothing comes between them and takes the room.
   private CompletableFuture<Done> moveReservation(Extent extent, String from) {
     var dropped = term.commit(new Command.DropReplica(extent.pid(), extent.version(), from, false));
     return Futures.all(List.of(dropped, scans.scan()))
         .thenCompose(_ ->
-            state.extent(extent.pid()).filter(it -> !it.thin() && it.located().size() < it.replicas()).isEmpty()
+            state
+                    .extent(extent.pid())
+                    .filter(it -> !it.thin() && it.located().size() < it.replicas())
+                    .isEmpty()
                 ? Futures.done()
                 : ClusterException.failure(
-                    Code.BUSY, "no further datanode has room; add a disk or a datanode, or delete volumes"));
+                    Code.BUSY,
+                    "no further datanode has room; add a disk or a datanode, or delete volumes"));
   }
 }

@@ -75,7 +75,10 @@ final class Placement {
     candidates.remove(from);
     var to = best(candidates, extent, others, need(extent.admitted(), false));
     boolean seeksLocal = seeksLocal(extent, others);
-    return to != null && rank(to, extent, others, seeksLocal) <= rank(from, extent, others, seeksLocal) ? to : null;
+    return to != null
+            && rank(to, extent, others, seeksLocal) <= rank(from, extent, others, seeksLocal)
+        ? to
+        : null;
   }
 
   Target further(ExtentRow extent, Set<String> avoid) {

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.node;
 
-import io.lumeo.storage.Words;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.api.DatanodeRoutes;
 import io.lumeo.cluster.datanode.Datanode;
@@ -12,6 +11,7 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.store.CachedStore;
 import io.lumeo.cluster.store.ExtentStore;
 import io.lumeo.storage.Records;
+import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -79,9 +79,9 @@ final class OpenDisks {
     return List.copyOf(failed);
   }
 
-  /// Reads the configuration file again, opens the disks that are new in it, and grows those whose capacity it raises. If one of their
-  /// folders is refused, none is opened. If one fails to open, those before it stay, and the
-  /// failure names them.
+  /// Reads the configuration file again, opens the disks that are new in it, and grows those whose
+  /// capacity it raises. If one of their folders is refused, none is opened. If one fails to open,
+  /// those before it stay, and the failure names them.
   ///
   /// @param user is given each disk that is opened
   synchronized DatanodeRoutes.AddedDisks addNew(Consumer<Datanode.Disk> user) throws IOException {
@@ -139,14 +139,19 @@ final class OpenDisks {
     int index = names(disks).indexOf(wanted.name());
     if (store == null
         || wanted.capacityBytes() < store.capacityBytes() + Geometry.STANDARD.blockBytes()
-        || !wanted.equals(Records.with(disks.get(index), "capacityBytes", wanted.capacityBytes()))) {
+        || !wanted.equals(
+            Records.with(disks.get(index), "capacityBytes", wanted.capacityBytes()))) {
       return false;
     }
     store.growTo(wanted.capacityBytes());
     disks.set(index, wanted);
     role = Records.with(role, "disks", List.copyOf(disks));
     node.reconfigure(role);
-    LOG.log(Level.INFO, "the disk {0} has grown to {1}", wanted.name(), Words.bytes(store.capacityBytes()));
+    LOG.log(
+        Level.INFO,
+        "the disk {0} has grown to {1}",
+        wanted.name(),
+        Words.bytes(store.capacityBytes()));
     return true;
   }
 

@@ -19,12 +19,11 @@ import io.lumeo.cluster.protocol.Timings;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -63,7 +62,7 @@ final class RevertCheck implements Service {
   private final Map<String, CountedStore> disks;
   private final Service datanode;
   private final Consumer<Throwable> onFatal;
-  private final Set<CompletableFuture<Done>> waiting = new LinkedHashSet<>();
+  private final ArrayDeque<CompletableFuture<Done>> waiting = new ArrayDeque<>();
   private boolean open;
 
   /// @param disks by their names; a view that is thread-safe
@@ -107,12 +106,13 @@ final class RevertCheck implements Service {
   }
 
   private void giveUp(CompletableFuture<Done> turn) {
-    if (waiting.remove(turn)) {
+    if (!turn.isDone()) {
       turn.completeExceptionally(
           new ClusterException(
               Code.UNREACHABLE,
               "datanode %s serves when the masters have confirmed that its disks are current; see that it reaches their leader"
                   .formatted(node)));
+      waiting.removeIf(CompletableFuture::isDone);
     }
   }
 
