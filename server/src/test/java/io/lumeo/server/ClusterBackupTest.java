@@ -98,7 +98,9 @@ class ClusterBackupTest {
       assertThat(cluster.read("db", 0)).isEqualTo(2);
       assertThat(cluster.read("monday", 0)).isEqualTo(1);
       assertThat(download(cluster, "notes")).isEqualTo(TEXT);
-      assertThat(cluster.lumeo("cluster recover-files --discard --yes")).hasLineCount(2);
+      assertThat(cluster.lumeo("cluster recover-files --discard --yes"))
+          .contains("empty files and copies")
+          .hasLineCount(3);
       assertThat(download(cluster, "lost+found/later")).isEqualTo(TEXT);
       revokeAndAwait(cluster, "bob"); // the masters count one again, as the datanode does
       cluster.lumeo("cluster adopt %s again".formatted(made));

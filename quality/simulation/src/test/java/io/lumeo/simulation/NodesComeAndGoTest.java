@@ -133,6 +133,7 @@ class NodesComeAndGoTest {
     var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1), 1, thin(2));
     it.cluster.create("unwritten", 24, thick(2));
     join(it, "datanode-4");
+    it.cluster.call(new AdminRequest.Scan());
     long allocated = it.status().space().allocatedBytes();
 
     it.cluster.call(new AdminRequest.Rebalance(true));

@@ -111,6 +111,11 @@ final class DiskCounter implements Closeable {
     return new DiskCounter(folder, witness, known);
   }
 
+  /// Makes a disk that is not open [new][#isNew]. Only for one that no master has heard of.
+  static void forget(Path folder) throws IOException {
+    Files.delete(folder.resolve(ON_DISK));
+  }
+
   long id() {
     return count.id();
   }

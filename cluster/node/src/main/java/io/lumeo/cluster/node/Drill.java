@@ -75,7 +75,11 @@ public final class Drill {
 
   /// The replicas are compared before there is a master, which goes on to expire and collect.
   private void run() throws IOException {
-    var restored = DatanodeRestore.restore(backup, roomyDatanode(), backup.extents(), progress);
+    var datanode = roomyDatanode();
+    var restored = DatanodeRestore.restore(backup, datanode, backup.extents(), progress);
+    // Or it would serve only when a master has confirmed its disk.
+    DiskCounter.forget(
+        ((NodeConfiguration.DatanodeRole) datanode.role()).disks().getFirst().folder());
     done(
         "proved the checksums and restored %d extents of %s"
             .formatted(restored.restored(), Words.roughBytes(backup.sizeBytes())));
