@@ -146,7 +146,9 @@ class CephOverSshIT {
     lumeo("snapshot copy home:tuesday big:rbd/back");
 
     var returned = folder.resolve("returned");
-    ceph.rbd("export", "rbd/back/" + ceph.rbd("ls", "rbd/back").strip() + "@tuesday", returned);
+    var copy = ceph.rbd("ls", "--long", "rbd/back").replaceAll("(?s).*\\s(\\S+@\\S+).*", "$1");
+    assertThat(copy).contains("tuesday");
+    ceph.rbd("export", "rbd/back/" + copy, returned);
     assertThat(Arrays.mismatch(Files.readAllBytes(returned), model)).isNegative();
   }
 
