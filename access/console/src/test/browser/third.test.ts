@@ -1,5 +1,6 @@
 import { beforeAll, expect } from 'vitest';
-import { addHost } from './api.ts';
+import type { Migration, Task } from '../../main/web/api/model.ts';
+import { addHost, api } from './api.ts';
 import { Visit, test } from './visit.ts';
 
 /** A kind of system that the console has never heard of: the tests' `FakeDriver`. */
@@ -21,6 +22,27 @@ test('a third kind of system shows its own word, takes a snapshot and offers no 
   await page.getByRole('link', { name: /^monday/ }).waitFor();
 
   expect(await page.getByRole('button', { name: /^(Roll back|Trim)$/ }).count()).toBe(0);
+  await visit.end();
+});
+
+test('a migration that is given up says what stays behind', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'administrator');
+  const { page } = visit;
+  const { id } = await api<Migration>('POST', '/migrations', { system: 'rack', volume: 'books', to: 'rack', pool: 'lower' });
+  // As after a finish that was killed when the new volume had its name.
+  const late = { migration: id, notes: ['it has moved to lower/books on rack'] };
+  await page.route('**/api/v1/tasks/*', async (route) => {
+    const task = (await (await route.fetch()).json()) as Task;
+    await route.fulfill({ json: task.state === 'done' ? { ...task, result: late } : task });
+  });
+
+  await visit.go('/volumes/rack/books');
+  await page.getByRole('button', { name: 'Give up moving' }).click();
+  await visit.confirm('Give up moving');
+  const told = page.getByRole('status').getByText('it has moved to lower/books on rack');
+  await told.waitFor();
+  await page.getByRole('status').getByRole('button', { name: 'Close' }).click();
+  await told.waitFor({ state: 'detached' });
   await visit.end();
 });
 

@@ -124,9 +124,10 @@ function Finish({ migration, name, onClose }: EndProps) {
 function Cancel({ migration, name, onClose }: EndProps) {
   const { t } = useWords();
   const end = useEnd(migration);
+  const mayHaveMoved = migration.state === 'finishing' || migration.state === 'unknown';
   return (
     <Dialog title={t.changes.of(t.migration.cancel, name)} action={t.migration.cancel} onDo={() => end('cancel')} onClose={onClose}>
-      <p>{t.migration.cancelAbout}</p>
+      <p>{mayHaveMoved ? t.migration.cancelLateAbout : t.migration.cancelAbout}</p>
     </Dialog>
   );
 }

@@ -60,6 +60,7 @@ function BegunTask({ id }: { id: string }) {
   const { t } = useWords();
   const { data: task, reload } = useResource<Task>(`/tasks/${id}`);
   const state = task?.state ?? 'running';
+  const hasNotes = task !== undefined && notesOf(task).length > 0;
 
   useEffect(() => {
     if (state === 'running') {
@@ -67,12 +68,12 @@ function BegunTask({ id }: { id: string }) {
       return () => window.clearInterval(looking);
     }
     void changed();
-    if (state === 'done') {
+    if (state === 'done' && !hasNotes) {
       const leaving = window.setTimeout(() => dismiss(id), GOODBYE_MILLIS);
       return () => window.clearTimeout(leaving);
     }
     return undefined;
-  }, [state, reload, id]);
+  }, [state, hasNotes, reload, id]);
 
   if (!task) {
     return null;
@@ -92,14 +93,18 @@ function BegunTask({ id }: { id: string }) {
   );
 }
 
-/** How far a task is, or why it has ended. */
+/** What a cancelled migration leaves behind, which may be that the volume has moved. Nothing else tells it. */
+function notesOf({ verb, result }: Task): string[] {
+  return verb === 'migration.cancel' ? ((result as { notes: string[] } | null)?.notes ?? []) : [];
+}
+
+/** How far a task is, or why and how it has ended. */
 export function TaskProgress({ task }: { task: Task }) {
-  const { t } = useWords();
-  return task.state === 'running' ? (
-    <progress aria-label={titleOf(task, t)} max={task.total || 1} value={task.total ? task.done : undefined} />
-  ) : (
-    task.problem && <Failure problem={problemOf(task.problem)} />
-  );
+  const { t, say } = useWords();
+  if (task.state === 'running') {
+    return <progress aria-label={titleOf(task, t)} max={task.total || 1} value={task.total ? task.done : undefined} />;
+  }
+  return task.problem ? <Failure problem={problemOf(task.problem)} /> : notesOf(task).map((note) => <p key={note}>{say(note)}</p>);
 }
 
 export function StopTask({ task }: { task: Task }) {

@@ -339,6 +339,8 @@ export const en = {
     wait: 'Catch up, then wait up to 10 minutes until nothing uses it',
     cancel: 'Give up moving',
     cancelAbout: 'What was copied so far is deleted. The volume stays where it is.',
+    cancelLateAbout:
+      'The volume may have moved already. Then the new one stays in use, and the old one stays under another name. Otherwise what was copied is deleted. Read the result before you delete either.',
     moved: 'This volume has moved',
     movedAbout: 'This is the old one. Use the new address, and delete this when you need it no more.',
     newAddress: 'New address',

@@ -335,6 +335,7 @@ export const zh: Words = {
     wait: '先追上进度，再等待不再有人使用它，最多 10 分钟',
     cancel: '放弃迁移',
     cancelAbout: '已复制的内容将被删除。卷留在原处。',
+    cancelLateAbout: '卷可能已经迁移。那样的话，新卷继续使用，旧卷改名后保留；否则已复制的内容将被删除。删除任何一个卷之前，请先查看结果。',
     moved: '此卷已迁移',
     movedAbout: '这是旧卷。请使用新地址；不再需要时可以删除此卷。',
     newAddress: '新地址',

@@ -7,9 +7,12 @@ import static java.nio.file.attribute.PosixFilePermission.OTHERS_WRITE;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.ValueLayout;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -31,9 +34,9 @@ import java.util.Set;
 /// The way to the files in a pool's folder, which may be another user's.
 ///
 /// A file is used only if it is a regular file, no link, and belongs to the folder's owner, the
-/// caller or root. A symbolic link on the way to the folder must belong to one of these too.
-/// Anything else is refused with [StorageException.Denied]; what is missing, with
-/// [NoSuchFileException].
+/// caller or root. A symbolic link on the way to the folder must belong to one of these too. A lock
+/// may also be of a group that can write the folder. Anything else is refused with
+/// [StorageException.Denied]; what is missing, with [NoSuchFileException].
 ///
 /// The folder is held open and its files are reached through it, with `O_NOFOLLOW`: putting a link
 /// in the place of either after the check gains nothing. Safe for use by several threads.
@@ -180,7 +183,11 @@ public final class TrustedFolder implements Closeable {
 
   /// Checks a file, and returns its attributes.
   public PosixFileAttributes check(String name) throws IOException {
-    var found = checkEntry(name);
+    return requireFile(name, checkEntry(name));
+  }
+
+  private PosixFileAttributes requireFile(String name, PosixFileAttributes found)
+      throws StorageException {
     if (!found.isRegularFile()) {
       throw refusal(name, "is not a regular file");
     }
@@ -194,14 +201,60 @@ public final class TrustedFolder implements Closeable {
   ///
   /// @throws StorageException.InvalidArgument if it has more than `maxBytes`
   public byte[] read(String name, int maxBytes) throws IOException {
-    try (var channel = openFile(name, StandardOpenOption.READ)) {
-      long sizeBytes = at(name, _ -> channel.size());
-      if (sizeBytes > maxBytes) {
-        throw new StorageException.InvalidArgument(
-            "%s has more than %d bytes, so Lumeo has not written it; move it away"
-                .formatted(path.resolve(name), maxBytes));
-      }
-      return at(name, _ -> Channels.newInputStream(channel).readNBytes((int) sizeBytes));
+    check(name);
+    return readChecked(name, maxBytes);
+  }
+
+  /// The same for a file that may also be of a group that can write the folder.
+  public byte[] readShared(String name, int maxBytes) throws IOException {
+    checkShared(name);
+    return readChecked(name, maxBytes);
+  }
+
+  /// The same for a file that says what the caller will do: nobody but the caller and root can have
+  /// written it, and what is read is the very file that was checked.
+  public byte[] readOwn(String name, int maxBytes) throws IOException {
+    var found = requireFile(name, requireOwn(name));
+    requireUnshared(name, found);
+    try (var file = FileDevice.openSame(path.resolve(name), found, FileDevice.Access.READ_ONLY);
+        var arena = Arena.ofConfined()) {
+      var content = arena.allocate(atMost(maxBytes, name, file.sizeBytes()));
+      file.read(0, content);
+      return content.toArray(ValueLayout.JAVA_BYTE);
+    }
+  }
+
+  private byte[] readChecked(String name, int maxBytes) throws IOException {
+    try (var channel = openChecked(name, StandardOpenOption.READ)) {
+      int sizeBytes = atMost(maxBytes, name, at(name, _ -> channel.size()));
+      return at(name, _ -> Channels.newInputStream(channel).readNBytes(sizeBytes));
+    }
+  }
+
+  private int atMost(int maxBytes, String name, long sizeBytes) throws StorageException {
+    if (sizeBytes > maxBytes) {
+      throw new StorageException.InvalidArgument(
+          "%s has more than %d bytes, so Lumeo has not written it; move it away"
+              .formatted(path.resolve(name), maxBytes));
+    }
+    return (int) sizeBytes;
+  }
+
+  /// The names of all that is in it, sorted. Nothing of it is checked.
+  public List<String> names() throws IOException {
+    try (var entries = at(".", folder::newDirectoryStream)) {
+      var names = new ArrayList<String>();
+      entries.forEach(entry -> names.add(String.valueOf(entry.getFileName())));
+      return names.stream().sorted().toList();
+    } catch (DirectoryIteratorException e) {
+      throw e.getCause();
+    }
+  }
+
+  /// Returns when its names are on the disk. Until then a power cut may undo a renaming.
+  public void flush() throws IOException {
+    try (var itself = openChecked(".", StandardOpenOption.READ)) {
+      run(".", _ -> itself.force(true));
     }
   }
 
@@ -222,19 +275,25 @@ public final class TrustedFolder implements Closeable {
   /// Opens an existing file, to `READ` or to `WRITE`.
   public FileChannel openFile(String name, StandardOpenOption access) throws IOException {
     check(name);
+    return openChecked(name, access);
+  }
+
+  private FileChannel openChecked(String name, StandardOpenOption access) throws IOException {
     return at(
         name, file -> (FileChannel) folder.newByteChannel(file, Set.of(access, NOFOLLOW_LINKS)));
   }
 
   /// Opens a file that is to be locked, for reading and writing. One that is missing is made, and
-  /// given to the folder's owner.
+  /// given to the folder's owner. It may be of a group that can write the folder.
   public FileChannel openLock(String name) throws IOException {
-    if (!has(name)) {
+    try {
+      checkShared(name);
+    } catch (NoSuchFileException _) {
       var creation = Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE, NOFOLLOW_LINKS);
       run(name, file -> folder.newByteChannel(file, creation, mode("rw-rw-r--")).close());
       giveToOwner(name);
+      checkShared(name);
     }
-    check(name);
     var options = Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, NOFOLLOW_LINKS);
     return at(name, file -> (FileChannel) folder.newByteChannel(file, options));
   }
@@ -270,6 +329,11 @@ public final class TrustedFolder implements Closeable {
   /// Renames a file in one step, over whatever has the new name.
   public void rename(String name, String newName) throws IOException {
     run(newName, file -> folder.move(Path.of(name), folder, file));
+  }
+
+  /// Moves a file in one step to another folder, over whatever has its name there.
+  public void move(String name, TrustedFolder to) throws IOException {
+    run(name, file -> folder.move(file, to.folder, file));
   }
 
   /// Deletes a file or link, if there is one.
@@ -356,7 +420,16 @@ public final class TrustedFolder implements Closeable {
 
   // Its files
 
+  private void checkShared(String name) throws IOException {
+    requireFile(name, checkEntry(name, attributes.permissions().contains(GROUP_WRITE)));
+  }
+
   private PosixFileAttributes checkEntry(String name) throws IOException {
+    return checkEntry(name, false);
+  }
+
+  /// @param trustsGroup whether any owner will do for a file of the folder's group
+  private PosixFileAttributes checkEntry(String name, boolean trustsGroup) throws IOException {
     var found =
         at(
             name,
@@ -367,7 +440,8 @@ public final class TrustedFolder implements Closeable {
     if (found.isSymbolicLink()) {
       throw refusal(name, "is a link");
     }
-    if (!isTrusted(found, attributes.owner())) {
+    if (!isTrusted(found, attributes.owner())
+        && !(trustsGroup && found.group().equals(attributes.group()))) {
       throw refusal(name, "belongs to user " + found.owner().getName());
     }
     if (found.isRegularFile()

@@ -207,6 +207,26 @@ class TrustedFolderTest {
     assertThat(scratch.resolve("other/host")).doesNotExist();
   }
 
+  @Test
+  void aGroupThatCanWriteTheFolderSharesItsLocksAndNothingElse() throws IOException {
+    give(Files.createFile(file), STRANGER);
+    try (var folder = TrustedFolder.open(pool)) {
+      assertDenied(() -> folder.openLock("file"), "belongs to user " + STRANGER);
+    }
+    Files.setAttribute(pool, "unix:mode", 02775);
+    try (var folder = TrustedFolder.open(pool)) {
+      folder.openLock("file").close();
+      assertThat(folder.readShared("file", 0)).isEmpty();
+      assertDenied(() -> folder.readOwn("file", 0), "belongs to user " + STRANGER);
+      assertFileIsRefused("belongs to user " + STRANGER);
+
+      Files.createLink(scratch.resolve("second"), file);
+      assertDenied(() -> folder.openLock("file"), "is a hard link");
+      Files.setAttribute(file, "unix:gid", STRANGER);
+      assertDenied(() -> folder.openLock("file"), "belongs to user " + STRANGER);
+    }
+  }
+
   private static void give(Path path, int user) throws IOException {
     Files.setAttribute(path, "unix:uid", user, LinkOption.NOFOLLOW_LINKS);
   }

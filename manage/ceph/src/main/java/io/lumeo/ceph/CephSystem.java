@@ -423,10 +423,10 @@ final class CephSystem implements StorageSystem {
   @Override
   public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
     var all = new ArrayList<UnfinishedPlan>();
-    for (var entry : journal.unfinished()) {
-      try (var idle = locks.local().takeIfFree(entry.draft().plan().pool(), name).orElse(null)) {
+    for (var half : journal.unfinished()) {
+      try (var idle = locks.local().takeIfFree(half.plan().pool(), name).orElse(null)) {
         if (idle != null) {
-          journal.unfinished(entry.id()).map(PlanEntry::unfinished).ifPresent(all::add);
+          journal.unfinished(half.plan().id()).ifPresent(all::add);
         }
       }
     }
@@ -471,7 +471,7 @@ final class CephSystem implements StorageSystem {
   private Outcome resume(UnfinishedPlan half, Progress progress, Ending ending)
       throws StorageFailure {
     var plan = half.plan();
-    var begun = journal.unfinished(plan.id());
+    var begun = journal.toResume(plan.id());
     if (begun.isEmpty()) {
       return Outcome.ended(plan.id());
     }
@@ -487,7 +487,7 @@ final class CephSystem implements StorageSystem {
         directory.namespaces(map, uuids),
         true,
         leases -> {
-          var entry = journal.unfinished(plan.id());
+          var entry = journal.toResume(plan.id());
           if (entry.isEmpty()) {
             return Outcome.ended(plan.id());
           }

@@ -453,8 +453,7 @@ public final class LvmSystem implements StorageSystem {
 
   @Override
   public List<UnfinishedPlan> unfinished() throws StorageFailure {
-    var all = new ArrayList<UnfinishedPlan>();
-    journal.unfinished().forEach(entry -> all.add(entry.unfinished()));
+    var all = new ArrayList<>(journal.unfinished());
     var state = reader.readOutline();
     metadataSnapshots.releaseLeftovers(state);
     openParts.releaseLeftovers();
@@ -535,7 +534,7 @@ public final class LvmSystem implements StorageSystem {
     checkOurs(plan);
     commands.checkNotStuck();
     try (var _ = lock(plan)) {
-      var entry = journal.unfinished(plan.id());
+      var entry = journal.toResume(plan.id());
       if (entry.isPresent()) {
         return runJournaled(entry.get(), reader.readOutline(), progress, PlanExecution::finish);
       }
@@ -553,7 +552,7 @@ public final class LvmSystem implements StorageSystem {
     checkOurs(plan);
     commands.checkNotStuck();
     try (var _ = lock(plan)) {
-      var entry = journal.unfinished(plan.id());
+      var entry = journal.toResume(plan.id());
       if (entry.isEmpty()) {
         throw new Refused(
             "of plan %s there is nothing to be taken back; finish it".formatted(plan.id()));

@@ -48,7 +48,9 @@ class JournalTest {
       journal.write(entry);
       written.add(entry);
     }
-    assertThat(new PlanJournal<>(folder, Step.class).unfinished()).isEqualTo(written);
+    for (var entry : written) {
+      assertThat(new PlanJournal<>(folder, Step.class).toResume(entry.id())).contains(entry);
+    }
     assertThat(written.getFirst().unfinished().stepsDone()).isEqualTo(1);
   }
 

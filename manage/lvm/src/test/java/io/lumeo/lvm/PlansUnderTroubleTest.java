@@ -185,8 +185,10 @@ class PlansUnderTroubleTest {
     var unjournaled = new ArrayList<List<String>>();
     host.beforeEachChange(arguments -> {
       try {
-        boolean known =
-            journal().unfinished().stream().anyMatch(entry -> speaksOf(entry, arguments));
+        boolean known = false;
+        for (var half : journal().unfinished()) {
+          known |= speaksOf(journal().toResume(half.plan().id()).orElseThrow(), arguments);
+        }
         if (!known) {
           unjournaled.add(arguments);
         }

@@ -398,7 +398,7 @@ public final class PoolSystem implements StorageSystem {
 
   @Override
   public List<UnfinishedPlan> unfinished() throws StorageFailure {
-    var begun = journal.unfinished().stream().map(PlanEntry::unfinished).toList();
+    var begun = journal.unfinished();
     try {
       return Stream.concat(begun.stream(), inspections(this).leftovers().stream()).toList();
     } catch (StorageFailure.Unreachable unseen) {
@@ -439,7 +439,7 @@ public final class PoolSystem implements StorageSystem {
     var plan = unfinished.plan();
     checkOurs(plan);
     try (var _ = locks.take(plan.pool(), "the pool of " + name)) {
-      var entry = journal.unfinished(plan.id());
+      var entry = journal.toResume(plan.id());
       if (entry.isEmpty()) {
         return Outcome.ended(plan.id());
       }

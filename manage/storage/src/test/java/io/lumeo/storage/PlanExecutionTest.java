@@ -209,7 +209,7 @@ class PlanExecutionTest {
     assertThatThrownBy(() -> execution(entry).run())
         .isInstanceOf(Partial.class)
         .hasMessageContaining("could not b: it is in the way; look at shelf, then plan again");
-    var left = journal().unfinished(entry.id()).orElseThrow();
+    var left = journal().toResume(entry.id()).orElseThrow();
     assertThat(left.unfinished().stepsDone()).isEqualTo(1);
     assertThatThrownBy(() -> execution(left).finish()).isInstanceOf(Partial.class);
     assertThatThrownBy(() -> execution(left).undo())
@@ -235,7 +235,7 @@ class PlanExecutionTest {
     shelf.hanging = "b";
     var entry = entry(plain("a"), plain("b"), plain("c"));
     assertThatThrownBy(() -> execution(entry).run()).isInstanceOf(TimedOut.class);
-    var left = journal().unfinished(entry.id()).orElseThrow();
+    var left = journal().toResume(entry.id()).orElseThrow();
     assertThat(left.states()).containsExactly(State.DONE, State.BEGUN, State.WAITING);
     assertThat(execution(left).finish().result()).isEqualTo(Result.DONE);
     assertThat(shelf.words).containsExactly("a", "b", "c");
@@ -336,7 +336,7 @@ class PlanExecutionTest {
   void whatIsWrittenIsReadAgainAsItWas() throws StorageFailure, IOException {
     var entry = entry(plain("a"), new Word("b", Kind.HARMLESS)).with(0, State.DONE);
     journal().write(entry);
-    assertThat(journal().unfinished()).containsExactly(entry);
+    assertThat(journal().toResume(entry.id())).contains(entry);
     assertThat(entry.draft().doesTheSameAs(entry.draft().plan())).isTrue();
     Files.writeString(folder.resolve(entry.id() + ".json"), "{\"version\": 1}");
     assertThatThrownBy(() -> journal().unfinished()).hasMessageContaining("version 1");

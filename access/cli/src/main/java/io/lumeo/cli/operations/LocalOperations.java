@@ -6,6 +6,7 @@ import io.lumeo.agent.ChangeRecorder;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.Installation;
 import io.lumeo.agent.KnownSecrets;
 import io.lumeo.agent.PendingChange;
 import io.lumeo.agent.PollResult;
@@ -116,6 +117,13 @@ final class LocalOperations implements ChangeService.OpenRecorder {
   @Override
   public ChangeRecorder recorder() {
     return recorder;
+  }
+
+  /// Gives the state an installation's id, unless it has one.
+  void identify() throws IOException {
+    if (!isBesideAgent) {
+      var _ = Installation.open(database, environment.random());
+    }
   }
 
   ChangeService changes() {

@@ -30,6 +30,9 @@ record MigrationStart(Migrations migrations) {
     var destination = destination(address, target, configuration);
     var isDry = migrations.options().dryRun;
     var what = "begin to move %s to %s".formatted(address, target);
+    if (!isDry) {
+      migrations.identify(configuration);
+    }
     for (var running : Migration.allOf(configuration)) {
       if (running.settings().volume().equals(volume.uuid())) {
         var sides = Sides.of(migrations, configuration, running);

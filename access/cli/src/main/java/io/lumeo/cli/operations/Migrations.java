@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.Installation;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.runs.Migration;
 import io.lumeo.agent.runs.Migrator;
@@ -12,6 +13,7 @@ import io.lumeo.cli.operations.LocatedSystem.Configured;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.PolicyEditor;
+import io.lumeo.configuration.SourceText;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
@@ -102,6 +104,20 @@ record Migrations(OperationsSession session, EditOptions options, ConfigurationF
       throws StorageFailure, IOException {
     var editor = editor();
     policies().activate(file, editor, edit.of(editor), "%s policy '%s'".formatted(verb, policy));
+  }
+
+  @Override
+  public void checkWritable(List<SourceText> sources) throws StorageFailure, IOException {
+    file.written().folder().checkReplaceable(sources);
+  }
+
+  /// Gives the state its [Installation], if no agent has yet. Without one, an agent of the target
+  /// would take half a copy for its own, and remove it.
+  void identify(Configuration configuration) throws IOException {
+    try (var place =
+        LocalOperations.open(session.environment(), Optional.of(configuration), false)) {
+      place.identify();
+    }
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
@@ -141,6 +142,9 @@ class MigrationCommandsTest {
     write("old", 0, 1);
     var start = "migration start %1$s/old:photos %1$s/new".formatted(folder);
     assertThat(lumeo.ok(start)).contains("moves to %s/new:photos: 1 MiB".formatted(folder));
+    assertThat(lumeo.ok("snapshot list %s/new: --output json".formatted(folder)))
+        .as("what keeps an agent of the target from taking the copies for its own")
+        .contains(OwnTags.installation(""));
     write("old", 1, 2);
     assertThat(lumeo.ok(start)).contains("1 MiB carried");
 

@@ -14,6 +14,7 @@ import io.lumeo.agent.runs.MovedVolume;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.PolicyEditor;
+import io.lumeo.configuration.SourceText;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.ResourceGroup;
@@ -243,6 +244,11 @@ final class MigrationResources implements ResourceGroup {
     public void edit(String verb, String policy, Migrator.Edit edit)
         throws StorageFailure, IOException {
       configuration.edit(call, editor -> new Edited(verb, policy, edit.of(editor)));
+    }
+
+    @Override
+    public void checkWritable(List<SourceText> sources) throws StorageFailure, IOException {
+      managed.files().checkReplaceable(sources);
     }
 
     @Override

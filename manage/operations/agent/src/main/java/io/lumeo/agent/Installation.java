@@ -28,7 +28,7 @@ public record Installation(String id) {
   /// Reads the id from a state, creating one if there is none.
   ///
   /// @throws StateException if a newer program wrote the state
-  static Installation open(Database database, RandomGenerator random) throws StateException {
+  public static Installation open(Database database, RandomGenerator random) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
     return database.write(handle ->
         idIn(handle)
@@ -40,7 +40,7 @@ public record Installation(String id) {
             }));
   }
 
-  /// Reads the id from a state; empty if no agent has run on it yet.
+  /// Reads the id from a state; empty if neither an agent nor a migration has run on it.
   public static Optional<Installation> in(Database database) {
     return database.read(Installation::idIn).map(Installation::new);
   }

@@ -1,7 +1,9 @@
 package io.lumeo.agent;
 
 import io.lumeo.audit.AuditResult;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Progress;
@@ -46,9 +48,37 @@ public final class PlanRecovery {
 
   /// The same with a fresh inventory, if there is one.
   Settled settle(@Nullable Inventory seen) throws StorageFailure, IOException {
+    return settleAll(
+        () -> seen == null ? host.system().unfinished() : host.system().unfinished(seen));
+  }
+
+  /// Recovers plans on a host that others look after. The clones of inspections are left alone: the
+  /// locks that tell a live one from an abandoned one are not in this state.
+  public void settleAsGuest() throws StorageFailure, IOException {
+    var _ = settleAll(this::unfinishedButInspections);
+  }
+
+  private List<UnfinishedPlan> unfinishedButInspections() throws StorageFailure {
+    var all = host.system().unfinished();
+    if (all.isEmpty()) {
+      return all;
+    }
+    var removals =
+        host.system().outline().volumes().stream()
+            .filter(volume -> volume.tags().contains(OwnTags.VERIFY))
+            .<Change>map(clone -> new Change.Purge(clone.uuid()))
+            .toList();
+    return all.stream().filter(half -> !removals.contains(half.plan().change())).toList();
+  }
+
+  private interface Search {
+    List<UnfinishedPlan> find() throws StorageFailure;
+  }
+
+  private Settled settleAll(Search search) throws StorageFailure, IOException {
     // Checked before and after the search: a plan that began or ended meanwhile is not ours.
     var alive = recorder.underWay();
-    var unfinished = seen == null ? host.system().unfinished() : host.system().unfinished(seen);
+    var unfinished = search.find();
     alive.addAll(recorder.underWay());
     var left = new HashSet<String>();
     for (var half : unfinished) {

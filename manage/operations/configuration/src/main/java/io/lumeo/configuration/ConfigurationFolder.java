@@ -1,6 +1,7 @@
 package io.lumeo.configuration;
 
 import io.lumeo.storage.DurableFiles;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -64,6 +65,26 @@ public final class ConfigurationFolder {
     for (var file : more()) {
       if (sources.stream().noneMatch(source -> file(source).equals(file))) {
         Files.delete(file);
+      }
+    }
+  }
+
+  /// Refuses what [#replace] would fail at for lack of rights. Nothing is changed.
+  public void checkReplaceable(List<SourceText> sources) throws StorageFailure, IOException {
+    var changed = new ArrayList<>(more());
+    for (var source : sources) {
+      var file = file(source);
+      changed.remove(file);
+      if (!holds(file, source.text())) {
+        changed.add(file);
+      }
+    }
+    for (var file : changed) {
+      var folder = (Files.exists(file.resolveSibling("")) ? file : main).resolveSibling("");
+      if (!Files.isDirectory(folder) || !Files.isWritable(folder)) {
+        throw new StorageFailure.Refused(
+            "%s cannot be changed by this user, so nothing was done; use the command line, as a user who can"
+                .formatted(file));
       }
     }
   }

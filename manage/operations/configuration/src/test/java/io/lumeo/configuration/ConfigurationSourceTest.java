@@ -202,4 +202,19 @@ class ConfigurationSourceTest {
     assertThat(new ConfigurationFolder(main).read())
         .containsExactly(new SourceText("lumeo.yaml", "state: /a\n"));
   }
+
+  /// Root may write every folder, so a file stands in the way.
+  @Test
+  void onlyTheFilesThatWouldChangeMustBeWritable(@TempDir Path other) throws Exception {
+    var files = new ConfigurationFolder(Files.writeString(other.resolve("lumeo.yaml"), "a"));
+    var changed = new SourceText("lumeo.yaml", "b");
+    var more = List.of(changed, new SourceText("conf.d/more.yaml", "c"));
+    files.checkReplaceable(more);
+    Files.createFile(other.resolve("conf.d"));
+
+    files.checkReplaceable(List.of(changed));
+    assertThatThrownBy(() -> files.checkReplaceable(more))
+        .hasMessageContaining("more.yaml cannot be changed by this user");
+    assertThat(other.resolve("lumeo.yaml")).hasContent("a");
+  }
 }

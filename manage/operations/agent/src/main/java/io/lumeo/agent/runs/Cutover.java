@@ -79,6 +79,7 @@ public final class Cutover {
   /// @param patience how long the writer is waited for
   /// @throws Busy if the volume is in use, or was written to before the new one had its name
   /// @throws StorageFailure.Refused if it was written to afterwards
+  /// @throws StorageFailure.Cancelled if a cancel comes before the volume is fenced
   public Finished finish(Optional<Hook> stop, Duration patience)
       throws StorageFailure, IOException, InterruptedException {
     return run.recorded(
@@ -107,6 +108,7 @@ public final class Cutover {
       }
     }
     var context = run.context();
+    giveWayToCancel();
     if (stop.isPresent()) {
       var hooks = new Hooks(context, ResolvedPolicy.of(migration.policy()), context.now());
       var result = hooks.stop(stop.get());
@@ -120,9 +122,18 @@ public final class Cutover {
       if (progress.isCancelled()) {
         throw new StorageFailure.Cancelled("waiting was stopped; the volume has not moved");
       }
+      giveWayToCancel();
       time.newWakeup().await(BETWEEN_LOOKS);
     }
+    giveWayToCancel();
     checkUnused();
+  }
+
+  private void giveWayToCancel() throws StorageFailure {
+    if (MigrationLocks.isCancelWaiting(run.context(), migration)) {
+      throw new StorageFailure.Cancelled(
+          "somebody is cancelling the migration; the volume has not moved");
+    }
   }
 
   private boolean isInUse() throws StorageFailure {

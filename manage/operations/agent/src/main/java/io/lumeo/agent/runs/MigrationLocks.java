@@ -14,7 +14,8 @@ import java.util.Optional;
 /// one process or in several. For one thread.
 ///
 /// There is one for its snapshots, one for the retention of its copies and one for copying, so that
-/// a long copy delays no snapshot. A run takes its own or does nothing; a person waits for all.
+/// a long copy delays no snapshot. A run takes its own or does nothing; a person waits for all. A
+/// fourth is held by a cancel, which so tells a waiting finish to give way.
 final class MigrationLocks implements AutoCloseable {
   /// When a run that found its lock taken tries again.
   static final Duration RETRY = Duration.ofMinutes(1);
@@ -33,6 +34,17 @@ final class MigrationLocks implements AutoCloseable {
 
   static String ofCopying(Migration migration) {
     return migration.id();
+  }
+
+  static String ofCancelling(Migration migration) {
+    return migration.id() + ".cancel";
+  }
+
+  /// Whether a cancel is waiting for the other locks.
+  static boolean isCancelWaiting(RunContext context, Migration migration) throws StorageFailure {
+    try (var look = new MigrationLocks(context.configuration())) {
+      return !look.add(ofCancelling(migration));
+    }
   }
 
   /// Copying comes last: no new snapshot then keeps the agent at it.
@@ -98,6 +110,7 @@ final class MigrationLocks implements AutoCloseable {
     for (var name : all(ended)) {
       locks.forget(name);
     }
+    locks.forget(ofCancelling(ended));
   }
 
   @Override

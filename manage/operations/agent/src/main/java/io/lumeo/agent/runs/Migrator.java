@@ -47,6 +47,9 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
     /// @param verb for the history: `add`
     void edit(String verb, String policy, Edit edit) throws StorageFailure, IOException;
 
+    /// Refuses files that [#edit] could not write. Nothing is changed.
+    void checkWritable(List<SourceText> sources) throws StorageFailure, IOException;
+
     /// Nothing is asked of the host yet.
     HostSetup open(Configuration configuration, HostSettings host)
         throws StorageFailure, IOException;
@@ -172,6 +175,7 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
   /// @param mayBeInUse whether the writer will be stopped or waited for
   public void rehearse(Sides sides, boolean mayBeInUse)
       throws StorageFailure, IOException, InterruptedException {
+    checkRemovable(sides.migration());
     run(
         sides,
         run -> {
@@ -186,6 +190,7 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
   public MovedVolume finish(Sides sides, Optional<Hook> stop, Duration patience)
       throws StorageFailure, IOException, InterruptedException {
     try (var locks = lock(sides, MigrationLocks.all(sides.migration()))) {
+      checkRemovable(sides.migration());
       var moved =
           MovedVolume.of(
               sides, run(sides, run -> new Cutover(run, progress).finish(stop, patience)));
@@ -201,20 +206,28 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
     }
   }
 
-  /// Gives up, as [MigrationRun#cancel] does, and removes the policy.
+  /// Gives up, as [MigrationRun#cancel] does, and removes the policy. A finish that has not fenced
+  /// the volume yet gives way.
   ///
   /// @return what stays behind, in sentences
   public List<String> cancel(Sides sides) throws StorageFailure, IOException, InterruptedException {
     var migration = sides.migration();
-    if (migration.policy().enabled()) { // the agent stops its copy
-      var id = migration.id();
-      site.edit("pause", id, editor -> editor.change(id, PolicyChange.pause(true)));
+    try (var _ = lock(sides, List.of(MigrationLocks.ofCancelling(migration)))) {
+      checkRemovable(migration);
+      if (migration.policy().enabled()) { // the agent stops its copy
+        var id = migration.id();
+        site.edit("pause", id, editor -> editor.change(id, PolicyChange.pause(true)));
+      }
+      try (var locks = lock(sides, MigrationLocks.all(migration))) {
+        var left = run(sides, MigrationRun::cancel);
+        remove(migration, locks);
+        return left;
+      }
     }
-    try (var locks = lock(sides, MigrationLocks.all(migration))) {
-      var left = run(sides, MigrationRun::cancel);
-      remove(migration, locks);
-      return left;
-    }
+  }
+
+  private void checkRemovable(Migration migration) throws StorageFailure, IOException {
+    site.checkWritable(site.editor().without(migration.id()));
   }
 
   private void remove(Migration migration, MigrationLocks locks)

@@ -226,7 +226,7 @@ public final class Replicator {
 
     /// No loop recovers the plans of a migration's own host, or empties its trash.
     private void lookAfter(HostSetup target) throws StorageFailure, IOException {
-      var _ = new PlanRecovery(target, context.state()).settle();
+      new PlanRecovery(target, context.state()).settleAsGuest();
       var seen = target.system().outline();
       var plan =
           RetentionRun.plan(copies, seen, Set.of(), context.now(), context.clockMoved().get());

@@ -14,6 +14,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.SourceText;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.ForwardingSystem;
 import io.lumeo.storage.Inventory;
@@ -23,14 +24,18 @@ import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.MemorySystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,6 +60,8 @@ class MigratorTest implements Migrator.Site {
 
   private List<ResolvedPolicy> policiesThere = List.of();
   private Inventory seen;
+
+  private boolean isWritable = true;
 
   private Event beforeEachChange = () -> {};
   private Event beforeRemoval = () -> {};
@@ -161,7 +168,7 @@ class MigratorTest implements Migrator.Site {
     write();
     migrator().snapshot(sides);
     var id = sides.migration().id();
-    sources = sources.subList(0, 1); // the file with the policy is out of reach
+    beforeRemoval = () -> sources = sources.subList(0, 1); // the policy is out of reach
 
     assertThatThrownBy(() -> migrator().finish(sides, Optional.empty(), Duration.ZERO))
         .hasMessageContainingAll("it has moved to far:vg/home", id, "finish again");
@@ -185,6 +192,79 @@ class MigratorTest implements Migrator.Site {
     assertThat(names(far)).hasSize(3); // the two that are kept, and the latest
     assertThat(migrator().finish(sides, Optional.empty(), Duration.ZERO).volume())
         .isEqualTo("root@far:vg/home");
+  }
+
+  @Test
+  void nothingIsBegunIfThePolicyCouldNotBeRemovedAtTheEnd() throws Exception {
+    var sides = start(Optional.empty());
+    isWritable = false;
+
+    assertThatThrownBy(() -> migrator().finish(sides, Optional.empty(), Duration.ZERO))
+        .hasMessage("not writable");
+    assertThatThrownBy(() -> migrator().cancel(sides)).hasMessage("not writable");
+
+    assertThat(List.of(near.applied(), far.applied())).allMatch(List::isEmpty);
+  }
+
+  @Test
+  void aFinishThatWaitsForTheWriterGivesWayToACancel() throws Exception {
+    var sides = start(Optional.empty());
+    var context = place.on(Workplace.host(near));
+    var author = migrator().author();
+    var run =
+        new MigrationRun(
+            sides.migration(), context, sides.target(), context.state().changes(), author);
+    var ofFinish = new MigrationLocks(configuration);
+    assertThat(ofFinish.add(MigrationLocks.ofCopying(sides.migration()))).isTrue();
+    near.setOpen(home, true);
+    whileWaiting =
+        () -> {
+          var cutover = new Cutover(run, Progress.none());
+          assertThatThrownBy(() -> cutover.finish(Optional.empty(), Duration.ofHours(1)))
+              .isInstanceOf(StorageFailure.Cancelled.class);
+          ofFinish.close();
+        };
+
+    assertThat(migrator().cancel(sides)).isEmpty();
+
+    assertThat(names(near)).containsExactly("home");
+    assertThat(names(far)).isEmpty();
+    assertThat(folder).isDirectoryNotContaining("glob:**/move-*");
+  }
+
+  @Test
+  void onAHostThatItDoesNotLookAfterTheAgentEndsPlansAndNoInspection() throws Exception {
+    var sides = start(Optional.of("root@far"));
+    migrator().snapshot(sides);
+    var pool = CopyTarget.on(sides.target(), Optional.empty()).pool().uuid();
+    var tags = new TreeSet<>(List.of(OwnTags.VERIFY));
+    far.apply(far.plan(new Change.CreateVolume(pool, "looked-into", GIB, tags)), Progress.none());
+    var clone = far.contents().volumes().getFirst().uuid();
+    var own = unfinished(new Change.Purge("half a copy"), pool);
+    var ended = new ArrayList<UnfinishedPlan>();
+    var system =
+        new ForwardingSystem(far) {
+          @Override
+          public List<UnfinishedPlan> unfinished() {
+            return List.of(MigratorTest.unfinished(new Change.Purge(clone), pool), own);
+          }
+
+          @Override
+          public Outcome finish(UnfinishedPlan half, Progress progress) {
+            ended.add(half);
+            return Outcome.ended(half.plan().id());
+          }
+        };
+
+    new Replicator(place.on(sides.source()), _ -> Optional.of(sides.target().with(system))).round();
+
+    assertThat(ended).containsExactly(own);
+  }
+
+  private static UnfinishedPlan unfinished(Change change, String pool) {
+    List<String> none = List.of();
+    var plan = new Plan("left", "far", change, pool, 1, none, List.of(), none, none);
+    return new UnfinishedPlan(plan, Instant.EPOCH, 0);
   }
 
   private MemorySystem system(String name) {
@@ -265,6 +345,13 @@ class MigratorTest implements Migrator.Site {
     }
     sources = edit.of(editor());
     configuration = place.configure(FAR + (sources.size() > 1 ? sources.getLast().text() : ""));
+  }
+
+  @Override
+  public void checkWritable(List<SourceText> wanted) throws StorageFailure {
+    if (!isWritable) {
+      throw new StorageFailure.Refused("not writable");
+    }
   }
 
   @Override
