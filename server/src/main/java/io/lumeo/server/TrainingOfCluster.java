@@ -1,7 +1,10 @@
 package io.lumeo.server;
 
+import io.lumeo.agent.watch.Watch;
 import io.lumeo.cli.StopSignal;
+import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.cli.operations.WarmUp;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.ClusterFolder;
 import io.lumeo.cluster.node.InProcessCluster;
@@ -28,13 +31,15 @@ final class TrainingOfCluster {
   /// @param arguments a directory in which it may leave what it likes; for a cluster that is
   ///   founded, also the command line by which another JVM [trains the
   ///   lists][TrainingOfClusterLists]
-  public static void main(String[] arguments) throws IOException {
+  public static void main(String[] arguments) throws IOException, InterruptedException {
     var folder = new ClusterFolder(Path.of(arguments[0], "c"));
     if (folder.isFounded()) {
       train(LocalCluster.open(folder), List.of(arguments).subList(1, arguments.length));
     } else {
       LocalCluster.create(folder, new LocalCluster.Shape(2, 1, 1, LocalCluster.randomLoopback()))
           .withS3();
+      // A running cluster has an agent's state, which lists read.
+      WarmUp.in(folder.path()).agent(Watch.factory(Version.current()));
     }
   }
 

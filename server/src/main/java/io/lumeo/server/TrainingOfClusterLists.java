@@ -19,6 +19,7 @@ final class TrainingOfClusterLists {
         "volume show trained",
         "snapshot list",
         "pool list",
+        "plan list",
         "trash list",
         "policy list",
         "forecast",
@@ -31,6 +32,8 @@ final class TrainingOfClusterLists {
         "access-key list");
     WarmUp.withSystemIn(Path.of(arguments[0]))
         .commands(Training.silent(), "volume list", "snapshot list", "forecast", "cluster status");
+    WarmUp.in(Path.of(arguments[0]))
+        .commandsOnState(Training.silent(), "forecast", "policy list", "audit list", "alerts list");
     Main.main(new String[] {"ls", "--dir", arguments[0]});
   }
 }

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /// The training run for the AOT caches: a few read-only commands and some polls of the agent,
 /// against a host of recorded answers.
@@ -73,6 +74,12 @@ public final class WarmUp {
 
   /// Gives commands about the recorded host.
   public void commands(Console console, String... commands) throws IOException {
+    for (var command : commands) {
+      run(console, Stream.of(command.split(" ")));
+    }
+  }
+
+  private void run(Console console, Stream<String> command) throws IOException {
     var entries =
         AllCommands.entries(
             environment,
@@ -81,12 +88,18 @@ public final class WarmUp {
             _ -> {
               throw new IllegalStateException("none of these commands is an agent");
             });
+    var words = command.toArray(String[]::new);
+    var exit = Lumeo.commandLine(console, entries, words).execute(words);
+    if (exit != ExitCode.OK.code() && exit != BITES.code()) {
+      throw new IOException(String.join(" ", words) + " ended with " + exit);
+    }
+  }
+
+  /// Gives commands about what [#agent] has left in this directory, perhaps in another process.
+  public void commandsOnState(Console console, String... commands) throws IOException {
+    var file = folder.resolve("lumeo.yaml").toString();
     for (var command : commands) {
-      var words = command.split(" ");
-      var exit = Lumeo.commandLine(console, entries, words).execute(words);
-      if (exit != ExitCode.OK.code() && exit != BITES.code()) {
-        throw new IOException(command + " ended with " + exit);
-      }
+      run(console, Stream.concat(Stream.of(command.split(" ")), Stream.of("--config", file)));
     }
   }
 
