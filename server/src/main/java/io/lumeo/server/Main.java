@@ -116,6 +116,10 @@ public final class Main {
             "Fills the disks of a stopped datanode from a backup of the data.",
             () -> new ClusterRestoreDataCommand(environment, console)),
         new Entry(
+            "cluster resolve-disks",
+            "Accepts or sets aside a stopped datanode's disks that were put back in time.",
+            () -> new ClusterResolveDisksCommand(console)),
+        new Entry(
             "cluster drill",
             "Restores a backup into a second cluster, verifies it, and reports the time.",
             () -> new ClusterDrillCommand(environment, console)),

@@ -129,6 +129,10 @@ class ClientCommandsTest {
     }
     cluster.lumeo("client rule tree/scratch/ --keep-trash 0s --yes");
 
+    for (var root : List.of("/", "-r /", "-r --now /")) {
+      assertThat(cluster.refused(ExitCode.USAGE, "client delete --yes " + root))
+          .contains("the root");
+    }
     assertThat(cluster.refused(ExitCode.USAGE, "client delete -r tree"))
         .contains("3 files of /tree/ (9 B)", "1 for good", "say --yes");
     assertThat(cluster.lumeo("client delete -r tree --yes")).contains("deleted 3 files");

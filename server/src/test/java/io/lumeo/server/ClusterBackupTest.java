@@ -274,6 +274,11 @@ class ClusterBackupTest {
       cluster.nodes().stop("datanode-1");
       Folders.delete(disk);
       Files.move(copy, disk);
+      assertThatThrownBy(() -> cluster.nodes().start("datanode-1"))
+          .hasMessageContaining("lumeo cluster resolve-disks");
+      assertThat(resolve("datanode-1", "")).contains("--accept", "--set-aside");
+      assertThat(resolve("datanode-1", "--set-aside")).contains("disk-1 is empty now");
+      assertThat(resolve("datanode-1", "--set-aside")).contains("nothing is changed");
       cluster.nodes().start("datanode-1");
 
       assertThat(disk.resolve("damaged-1/store.data")).exists();
@@ -315,16 +320,65 @@ class ClusterBackupTest {
         assertThatThrownBy(() -> firstByte(cluster, node.endpoint(), pid))
             .hasMessageContaining("when the masters have confirmed");
         cluster.nodes().start("master-1");
-
-        var read =
-            await()
-                .ignoreExceptions()
-                .until(() -> firstByte(cluster, node.endpoint(), pid), _ -> true);
-        assertThat(read).isEqualTo((byte) 2);
-        assertThat(node.dataFolder().resolve("disk-1/damaged-1/store.data")).exists();
+        await().until(() -> !fatal.isEmpty());
       }
-      assertThat(fatal).isEmpty();
+      assertThat(fatal).singleElement().asString().contains("lumeo cluster resolve-disks");
+      assertThat(cluster.read("db", 0)).isEqualTo(2);
+
+      assertThat(resolve("datanode-1", "--set-aside")).contains("disk-1/damaged-1");
+      cluster.nodes().start("datanode-1");
+      var read =
+          await()
+              .ignoreExceptions()
+              .until(() -> firstByte(cluster, node.endpoint(), pid), _ -> true);
+      assertThat(read).isEqualTo((byte) 2);
     }
+  }
+
+  @Test
+  @Nightly
+  void anImageThatIsOlderThanTheMastersServesOnceItIsAcceptedOrTheyAreRestored() throws Exception {
+    try (var cluster = ClusterFixture.start(folder, 1, 1)) {
+      cluster.lumeo("volume create db 1M -O replicas=1");
+      cluster.write("db", 0, 1);
+      cluster.awaitUnused("db");
+      var node = cluster.nodes().layout().node("datanode-1");
+      await().until(() -> counters(cluster, "datanode-1").value() != null);
+      cluster.nodes().stop("datanode-1");
+      run(folder, "cp", "-a", node.dataFolder().toString(), "image");
+      var before = counters(cluster, "datanode-1");
+      cluster.nodes().start("datanode-1");
+      await().until(() -> !counters(cluster, "datanode-1").equals(before));
+      cluster.lumeo("cluster backup DIR/metadata");
+
+      cluster.nodes().stop("datanode-1");
+      Folders.delete(node.dataFolder());
+      run(folder, "cp", "-a", "image", node.dataFolder().toString());
+      var fatal = new ConcurrentLinkedQueue<Throwable>();
+      try (var _ = RestartingNode.start(node, fatal::add)) {
+        await().until(() -> !fatal.isEmpty());
+      }
+      assertThat(resolve("datanode-1", "--accept")).contains("disk-1 is accepted");
+      cluster.nodes().start("datanode-1");
+      assertThat(cluster.read("db", 0)).isEqualTo(1);
+
+      cluster.nodes().stop("datanode-1");
+      cluster.nodes().stop("master-1");
+      Folders.delete(node.dataFolder());
+      Files.move(folder.resolve("image"), node.dataFolder());
+      Folders.delete(cluster.nodes().layout().node("master-1").dataFolder().resolve("raft"));
+      var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
+      assertThat(LumeoInProcess.run(unpack, folder).output()).contains("will begin with");
+      cluster.nodes().start("master-1");
+      cluster.nodes().start("datanode-1");
+      cluster.lumeo("cluster restore");
+      assertThat(cluster.read("db", 0)).isEqualTo(1);
+    }
+  }
+
+  private String resolve(String node, String how) {
+    var command = "cluster resolve-disks -config DIR/c/configs/%s.json %s".formatted(node, how);
+    return LumeoInProcess.run(command.strip(), folder).output();
   }
 
   private static FileRequest.Property counters(ClusterFixture cluster, String node)

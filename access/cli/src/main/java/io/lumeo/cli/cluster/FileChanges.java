@@ -43,6 +43,12 @@ record FileChanges(FileStore files, Console console, boolean yes) {
 
   /// @param progress is told of the files of a folder
   Agreed delete(String name, boolean now, boolean recursive, Progress progress) throws IOException {
+    // A script's "$DIR/" comes to this when the variable is not set.
+    if (name.equals("/")) {
+      throw new ClusterException(
+          ClusterException.Code.INVALID,
+          "that is the root, which holds all files and is never deleted; name a folder in it");
+    }
     var scope = now ? Scope.VERSIONS : Scope.CURRENT;
     var folder = recursive ? FileNames.folder(files, name, scope) : Optional.<String>empty();
     if (folder.isPresent()) {

@@ -31,6 +31,9 @@ final class RatisSettings {
   /// Bounds the time of a restart when entries are small.
   private static final int MAX_ENTRIES_BETWEEN_SNAPSHOTS = 20_000;
 
+  /// About so long a follower that comes back waits for the leader, at most.
+  private static final long MAX_PAUSE_MILLIS = 250;
+
   static {
     keepNettyFromBouncyCastle();
   }
@@ -95,14 +98,16 @@ final class RatisSettings {
     RaftServerConfigKeys.ThreadPool.setClientSize(properties, 1);
     // No request is ever sent twice.
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, time(Duration.ofSeconds(5)));
-    // By default a follower that comes back waits up to 5 s for the leader.
-    Log.Appender.setRetryPolicy(properties, "10ms,5, 250ms," + Integer.MAX_VALUE / 2);
     RaftServerConfigKeys.setStagingTimeout(properties, time(Duration.ofSeconds(30)));
   }
 
   private static void elections(RaftProperties properties, Duration timeout) {
     Rpc.setTimeoutMin(properties, time(timeout));
     Rpc.setTimeoutMax(properties, time(timeout.multipliedBy(2)));
+    // After a refusal the leader pauses, by default for up to 5 s, and sends no heartbeat either.
+    long pauseMillis = Math.min(MAX_PAUSE_MILLIS, timeout.toMillis() / 4);
+    Log.Appender.setRetryPolicy(
+        properties, "10ms,5, " + pauseMillis + "ms," + Integer.MAX_VALUE / 2);
     // By default a leader that lost its majority stays out of elections for 10 s,
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         properties, time(timeout.multipliedBy(4)));

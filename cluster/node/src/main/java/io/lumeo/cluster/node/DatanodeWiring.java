@@ -19,6 +19,7 @@ import java.util.function.Consumer;
 final class DatanodeWiring implements NodeReport {
   private final Datanode datanode;
   private final HeartbeatWatch heartbeats;
+  private final RevertCheck reverts;
   private final OpenDisks disks;
   private final boolean asyncWal;
   private final SlidingMinute<Counters> recent;
@@ -27,8 +28,10 @@ final class DatanodeWiring implements NodeReport {
       EventLoop loop,
       Datanode datanode,
       HeartbeatWatch heartbeats,
+      RevertCheck reverts,
       OpenDisks disks,
       boolean asyncWal) {
+    this.reverts = reverts;
     this.disks = disks;
     this.asyncWal = asyncWal;
     this.datanode = datanode;
@@ -67,7 +70,8 @@ final class DatanodeWiring implements NodeReport {
     Consumer<Datanode.Disk> use =
         disk ->
             loop.execute(() -> loop.when(datanode.add(disk), _ -> watch.accept(disk), loop::fatal));
-    var checked = new RevertCheck(node, loop, network, disks.counted(), datanode);
+    var checked =
+        new RevertCheck(configuration, loop, network, disks.counted(), datanode, node.onFatal());
     loop.execute(() -> {
       disks.working().forEach(watch);
       datanode.start();
@@ -78,7 +82,7 @@ final class DatanodeWiring implements NodeReport {
         loop,
         credentials,
         checked,
-        new DatanodeWiring(loop, datanode, network, disks, role.asyncWal()),
+        new DatanodeWiring(loop, datanode, network, checked, disks, role.asyncWal()),
         new DatanodeRoutes(loop, datanode, datanode::checkpoint, () -> disks.addNew(use)).routes());
     node.atStop(datanode::stop);
   }
@@ -86,6 +90,7 @@ final class DatanodeWiring implements NodeReport {
   @Override
   public List<String> problems() {
     var problems = new ArrayList<>(heartbeats.problems());
+    problems.addAll(reverts.problems());
     if (datanode.status().disks().stream().allMatch(disk -> disk.failure() != null)) {
       problems.add("it has no disk that works");
     }

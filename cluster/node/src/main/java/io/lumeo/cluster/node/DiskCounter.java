@@ -1,5 +1,6 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.store.LoggedStore;
 import java.io.Closeable;
 import java.io.IOException;
@@ -87,28 +88,49 @@ final class DiskCounter implements Closeable {
     told = count.value();
   }
 
-  /// Reads the counter of a disk whose store is not open, and sets that aside if it is behind.
+  /// Reads the counter of a disk whose store is not open.
+  ///
+  /// @throws StorageException.Damaged if the store is behind. Whether it may be given up depends on
+  ///   what the other datanodes hold, which may all have been put back too; so nothing is changed
   static DiskCounter check(Path dataFolder, Path folder) throws IOException {
+    if (isBehind(dataFolder, folder)) {
+      if (LoggedStore.exists(folder)) {
+        throw new StorageException.Damaged(
+            "%s was put back to an earlier time, and may have old bytes; stop the datanode, and run 'lumeo cluster resolve-disks' with --set-aside if other datanodes have its data, else with --accept"
+                .formatted(folder));
+      }
+      catchUp(dataFolder, folder);
+    }
     var own =
         Count.read(folder.resolve(ON_DISK))
             .orElseGet(() -> new Count(new SecureRandom().nextLong(Long.MAX_VALUE), 0));
-    var witness = dataFolder.resolve(IN_DATA_FOLDER + own.id());
-    var known = Count.read(witness).orElse(own);
-    if (known.value() <= own.value()) {
-      return new DiskCounter(folder, witness, own);
+    return new DiskCounter(folder, witness(dataFolder, own), own);
+  }
+
+  /// Whether the data folder knows a later count of a disk that is not open.
+  static boolean isBehind(Path dataFolder, Path folder) throws IOException {
+    return later(dataFolder, folder).isPresent();
+  }
+
+  /// Makes a disk that is not open count as current, whatever it holds.
+  static void catchUp(Path dataFolder, Path folder) throws IOException {
+    var later = later(dataFolder, folder);
+    if (later.isPresent()) {
+      try (var file = open(folder.resolve(ON_DISK))) {
+        later.get().write(file);
+      }
     }
-    if (LoggedStore.exists(folder)) {
-      LOG.log(
-          Level.ERROR,
-          "{0} was put back from a copy, and may have old bytes. It starts empty, and repair fills it; its files are kept in {1}. Delete them when the cluster is whole",
-          folder,
-          LoggedStore.setAside(folder));
-    }
-    // This must not fail quietly: the new store would be taken for a copy too.
-    try (var file = open(folder.resolve(ON_DISK))) {
-      known.write(file);
-    }
-    return new DiskCounter(folder, witness, known);
+  }
+
+  private static Optional<Count> later(Path dataFolder, Path folder) throws IOException {
+    var own = Count.read(folder.resolve(ON_DISK)).orElse(null);
+    return own == null
+        ? Optional.empty()
+        : Count.read(witness(dataFolder, own)).filter(known -> known.value() > own.value());
+  }
+
+  private static Path witness(Path dataFolder, Count of) {
+    return dataFolder.resolve(IN_DATA_FOLDER + of.id());
   }
 
   /// Makes a disk that is not open [new][#isNew]. Only for one that no master has heard of.
@@ -125,8 +147,7 @@ final class DiskCounter implements Closeable {
     return isNew;
   }
 
-  /// Compares the disk with what the masters know. If it is behind, the next [#check] sets it
-  /// aside.
+  /// Compares the disk with what the masters know. If it is behind, the next [#check] refuses it.
   ///
   /// @param changed whether copies may have grown old since the last call
   /// @return the count that the masters are to keep; empty if the disk was put back

@@ -101,6 +101,16 @@ final class DiskFolders {
     }
   }
 
+  /// Moves the files of a store that is not open into a folder beside them, and begins an empty
+  /// one.
+  ///
+  /// @return where they are now
+  static Path setAside(Disk disk) throws IOException {
+    var kept = LoggedStore.setAside(disk.folder());
+    LoggedStore.openOrSetAside(disk.folder(), capacityBytes(disk), Geometry.STANDARD).close();
+    return kept;
+  }
+
   /// Refuses a folder that cannot be a new disk beside the others. Changes nothing.
   static void requireNew(NodeConfiguration node, Disk disk, List<Disk> others) throws IOException {
     var folder = real(disk.folder());

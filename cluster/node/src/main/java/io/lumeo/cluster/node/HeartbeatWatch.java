@@ -25,6 +25,7 @@ final class HeartbeatWatch implements Network {
   private String leader = "";
   private String lastFailure = "none was sent yet";
   private boolean warned;
+  private List<String> masters = List.of();
 
   private record Counts(long all, long failed) {}
 
@@ -44,9 +45,14 @@ final class HeartbeatWatch implements Network {
     if (request instanceof MasterRequest.Heartbeat || request instanceof MasterRequest.Renew) {
       // A datanode logs this itself.
       var level = request instanceof MasterRequest.Renew ? Level.INFO : Level.DEBUG;
-      loop.when(reply, _ -> answered(address, level), failure -> failed(failure, level));
+      loop.when(reply, it -> answered(address, it, level), failure -> failed(failure, level));
     }
     return reply;
+  }
+
+  /// The addresses that the leader has last named to a datanode; none before that.
+  List<String> masters() {
+    return masters;
   }
 
   List<String> problems() {
@@ -60,7 +66,10 @@ final class HeartbeatWatch implements Network {
         recent.ratio(Counts::failed, Counts::all));
   }
 
-  private void answered(String address, Level level) {
+  private void answered(String address, Record answer, Level level) {
+    if (answer instanceof MasterRequest.Members members) {
+      masters = members.masters();
+    }
     counts = new Counts(counts.all() + 1, counts.failed());
     answeredNanos = loop.nanos();
     if (warned || !address.equals(leader)) {

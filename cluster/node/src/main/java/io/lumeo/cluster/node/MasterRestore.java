@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.backup.SavedMetadata;
 import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.master.MetadataBackup;
+import io.lumeo.cluster.metadata.SavedCounters;
 import io.lumeo.cluster.network.Consensus;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.protocol.EventLoop;
@@ -43,7 +44,8 @@ record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
     }
     LOG.log(Level.WARNING, "restoring from the backup of {0}", saved.description().takenAt());
     var revoked = isOfThisCluster(saved.description()) ? credentials.revocations() : null;
-    return Optional.of(new MetadataBackup(Geometry.STANDARD, saved.image(), revoked));
+    var image = SavedCounters.drop(Geometry.STANDARD, saved.image());
+    return Optional.of(new MetadataBackup(Geometry.STANDARD, image, revoked));
   }
 
   /// Deletes the backup once the state has come from it. For use on the loop.

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// A [Node] that outlasts a full disk. Ratis cannot go on with a log that it once failed to write,
 /// and no node can start without a little room. So a node that fails while its data folder is full
 /// is closed, and started again as soon as there is room. So is a datanode that [was put
-/// back][RevertCheck]. Any other failure is fatal.
+/// back][RevertCheck], with the disks that were not. Any other failure is fatal.
 ///
 /// Thread-safe.
 public final class RestartingNode implements Closeable {
@@ -82,7 +82,7 @@ public final class RestartingNode implements Closeable {
 
   private boolean startsAgain(Throwable failure) {
     if (failure instanceof RevertCheck.Reverted) {
-      LOG.log(Level.ERROR, "{0}; it starts again, and sets that aside", failure.getMessage());
+      LOG.log(Level.ERROR, "{0}; it starts again without that", failure.getMessage());
       restarts.execute(this::closeFailed);
       return true;
     }

@@ -11,7 +11,6 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.MasterClient;
-import io.lumeo.cluster.protocol.Network;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Service;
@@ -39,12 +38,15 @@ final class RevertCheck implements Service {
   /// Masters of an earlier release refuse to keep counters, until they are upgraded.
   private static final Duration AFTER_REFUSAL = Duration.ofMinutes(1);
 
+  /// Longer than an election, and than a busy leader takes.
+  private static final Duration OVERDUE = Duration.ofSeconds(30);
+
   /// Counts of disks that are away are kept too, as far as a property has room.
   private static final int MOST_COUNTS = 400;
 
   private static final Pattern COUNT = Pattern.compile("(\\p{XDigit}{16})=(\\p{XDigit}{16})");
 
-  /// Ends a datanode that was put back. Its next start sets those disks aside.
+  /// Ends a datanode that was put back. Its next start refuses those disks.
   static final class Reverted extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -56,6 +58,7 @@ final class RevertCheck implements Service {
   }
 
   private final EventLoop loop;
+  private final HeartbeatWatch heartbeats;
   private final MasterClient masters;
   private final String node;
   private final Timings timings;
@@ -65,20 +68,27 @@ final class RevertCheck implements Service {
   private final ArrayDeque<CompletableFuture<Done>> waiting = new ArrayDeque<>();
   private boolean open;
 
+  /// Why the last check came to no end, and since when none has; null if it did.
+  private @Nullable String lastFailure;
+
+  private long failingSinceNanos;
+
   /// @param disks by their names; a view that is thread-safe
   RevertCheck(
-      Node node,
+      NodeConfiguration node,
       EventLoop loop,
-      Network network,
+      HeartbeatWatch network,
       Map<String, CountedStore> disks,
-      Service datanode) {
+      Service datanode,
+      Consumer<Throwable> onFatal) {
     this.loop = loop;
-    this.masters = new MasterClient(loop, network, node.configuration().masters());
-    this.node = node.configuration().id();
-    this.timings = node.configuration().timings();
+    this.heartbeats = network;
+    this.masters = new MasterClient(loop, network, node.masters());
+    this.node = node.id();
+    this.timings = node.timings();
     this.disks = disks;
     this.datanode = datanode;
-    this.onFatal = node.onFatal();
+    this.onFatal = onFatal;
     open = disks.values().stream().allMatch(CountedStore::isNew);
   }
 
@@ -88,6 +98,14 @@ final class RevertCheck implements Service {
         ask(new FileRequest.GetProperty(DatanodeProperties.counters(node))),
         known -> compare(known.value()),
         this::unanswered);
+  }
+
+  List<String> problems() {
+    if (lastFailure == null || loop.nanos() - failingSinceNanos < OVERDUE.toNanos()) {
+      return List.of();
+    }
+    var effect = open ? "a revert would go unnoticed" : "it serves nothing";
+    return List.of("no leader confirms its disks, so %s: %s".formatted(effect, lastFailure));
   }
 
   /// Masters from a backup answer nothing before they have listed all replicas.
@@ -121,8 +139,16 @@ final class RevertCheck implements Service {
       LOG.log(Level.INFO, "these masters cannot tell if {0} was put back to an earlier time", node);
       serveAndCheckAfter(AFTER_REFUSAL);
     } else {
+      failed(why);
       loop.schedule(open ? CountedStore.INTERVAL : timings.heartbeat().dividedBy(4), this::check);
     }
+  }
+
+  private void failed(ClusterException why) {
+    if (lastFailure == null) {
+      failingSinceNanos = loop.nanos();
+    }
+    lastFailure = String.valueOf(why.getMessage());
   }
 
   private void compare(@Nullable String known) {
@@ -139,6 +165,7 @@ final class RevertCheck implements Service {
         },
         failure -> {
           open = false;
+          failed(failure);
           LOG.log(Level.ERROR, "{0} cannot serve: {1}", node, failure.getMessage());
           loop.schedule(CountedStore.INTERVAL, this::check);
         });
@@ -170,6 +197,7 @@ final class RevertCheck implements Service {
 
   private void serveAndCheckAfter(Duration pause) {
     open = true;
+    lastFailure = null;
     var turns = List.copyOf(waiting);
     waiting.clear();
     turns.forEach(turn -> turn.complete(Done.DONE));
@@ -177,6 +205,7 @@ final class RevertCheck implements Service {
   }
 
   private <R extends Record> CompletableFuture<R> ask(FileRequest<R> request) {
+    masters.update(heartbeats.masters());
     return masters.callHedged(request, timings.heartbeat(), timings.down(), timings.heartbeat());
   }
 

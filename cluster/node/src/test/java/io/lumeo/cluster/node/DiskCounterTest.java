@@ -1,6 +1,7 @@
 package io.lumeo.cluster.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.store.LoggedStore;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A disk that is put back is set aside, and no other is.
+/// A disk that is put back is refused, and no other is.
 class DiskCounterTest {
   @TempDir Path data;
   @TempDir Path disk;
@@ -32,25 +33,18 @@ class DiskCounterTest {
   }
 
   @Test
-  void aCopyIsSetAsideWholeEachTimeItIsPutBack() throws IOException {
+  void aCopyIsRefusedAndLeftAsItIsEachTimeItIsPutBack() throws IOException {
     var running = open();
     carry(disk, copy, "store.counter");
     running.close();
-    carry(copy, disk, "store.counter");
 
-    try (var store = open()) {
-      assertThat(store.headers()).isEmpty();
-      store.create(2, 0, new byte[1]);
-      store.flush();
+    for (int times = 0; times < 2; times++) {
+      carry(copy, disk, "store.counter");
+      assertRefused();
+      assertRefused();
+      DiskCounter.catchUp(data, disk);
+      assertThat(replicas()).containsExactly(1L);
     }
-    assertThat(replicas()).containsExactly(2L);
-    carry(copy, disk, "store.counter");
-    assertThat(replicas()).isEmpty();
-
-    for (var file : files(disk.resolve("damaged-1"), "store.")) {
-      Files.move(file, disk.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
-    }
-    assertThat(replicas()).containsExactly(1L);
   }
 
   @Test
@@ -63,7 +57,7 @@ class DiskCounterTest {
     }
     carry(copy, disk, "store.counter");
     carry(copy, data, "disk-counter.");
-    assertThat(replicas()).isEmpty();
+    assertRefused();
   }
 
   @Test
@@ -90,8 +84,10 @@ class DiskCounterTest {
     try (var store = open()) {
       assertThat(store.compare(new HashMap<>(masters))).isFalse();
     }
+    assertRefused();
+    DiskCounter.catchUp(data, disk);
     try (var store = open()) {
-      assertThat(store.headers()).isEmpty();
+      assertThat(store.headers()).containsOnlyKeys(1L);
       assertThat(store.compare(masters)).isTrue();
     }
   }
@@ -141,6 +137,10 @@ class DiskCounterTest {
       Files.delete(file);
       assertThat(replicas()).containsExactly(1L);
     }
+  }
+
+  private void assertRefused() {
+    assertThatThrownBy(this::replicas).hasMessageContaining("was put back");
   }
 
   private CountedStore open() throws IOException {
