@@ -14,11 +14,13 @@ import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.TimedOut;
 import io.lumeo.storage.StorageFailure.Unreachable;
+import io.lumeo.storage.Words;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -35,6 +37,12 @@ record CephClient(Commands commands, CephSettings settings) {
   private static final Pattern KEY = Pattern.compile("AQ[A-Za-z0-9+/]{20,}={0,2}");
 
   private static final Pattern NO_KEYRING = Pattern.compile("monclient: keyring not found");
+
+  private static final Pattern MISSING_KEYRING =
+      Pattern.compile("unable to find a keyring on (\\S+): \\(2\\)");
+
+  /// The statuses of a program that SIGINT or SIGTERM has ended.
+  private static final Set<Integer> INTERRUPTED = Set.of(130, 143);
 
   /// `(2) No such file or directory` of `rbd` and `rados`, `[errno 13]` of `ceph`.
   private static final Pattern ERRNO = Pattern.compile(": \\((\\d{1,3})\\) |\\[errno (\\d{1,3})]");
@@ -135,6 +143,11 @@ record CephClient(Commands commands, CephSettings settings) {
   }
 
   StorageFailure failed(Command command, CommandResult result) {
+    if (INTERRUPTED.contains(result.exit())) {
+      return new CommandFailed(
+          "%s on %s was interrupted; a signal ended it, and Ceph has reported no failure"
+              .formatted(command.inShort(), commands.host()));
+    }
     var message =
         "%s on %s ended with status %d: %s"
             .formatted(
@@ -142,8 +155,15 @@ record CephClient(Commands commands, CephSettings settings) {
                 commands.host(),
                 result.exit(),
                 KEY.matcher(result.complaint()).replaceAll("…"));
+    var missing = MISSING_KEYRING.matcher(result.stderr());
     var denied =
-        new Denied("%s; check the user, its keyring and its capabilities".formatted(message));
+        new Denied(
+            missing.find()
+                ? "the keyring %s is missing on %s; put it there, or name the right file with the option 'keyring'"
+                    .formatted(
+                        Words.printable(KEY.matcher(missing.group(1)).replaceAll("…")),
+                        commands.host())
+                : "%s; check the user, its keyring and its capabilities".formatted(message));
     boolean hasNoKey = NO_KEYRING.matcher(result.stderr()).find();
     return switch (errno(result)) {
       case 1, 13 -> denied;

@@ -292,6 +292,28 @@ class LookingTest {
   }
 
   @Test
+  void aMissingKeyringIsCalledMissing() {
+    var said =
+        """
+        auth: unable to find a keyring on /etc/k: (2) No such file or directory
+        [errno 13] RADOS permission denied (error connecting to the cluster)
+        """;
+
+    assertThatThrownBy(() -> inventoryWhere("dump", ScriptedCommands.failure(1, said)))
+        .isInstanceOf(Denied.class)
+        .hasMessageStartingWith("the keyring /etc/k is missing on ");
+    var unreadable = said.replace("(2) No such file or directory", "(13) Permission denied");
+    assertThatThrownBy(() -> inventoryWhere("dump", ScriptedCommands.failure(1, unreadable)))
+        .hasMessageEndingWith("check the user, its keyring and its capabilities");
+  }
+
+  @Test
+  void aSignalIsNotCephsFailure() {
+    assertThatThrownBy(() -> inventoryWhere("dump", ScriptedCommands.failure(143, "")))
+        .hasMessageContaining("was interrupted; a signal ended it");
+  }
+
+  @Test
   void adviceNamesTheHostAndTheUser() throws StorageFailure {
     var settings =
         CephSettings.of("ceph", Map.of("client", "me@mon1", "privileges", "sudo", "user", "lumeo"));

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -19,8 +20,16 @@ import java.util.stream.Stream;
 ///
 /// @param system the SYSTEM of the addresses it prints; empty for the default system
 /// @param systemName what messages call the system
-public record NameResolver(Inventory inventory, String system, String systemName) {
+/// @param otherSystems the SYSTEMs to suggest; asked only when a name is not found
+public record NameResolver(
+    Inventory inventory, String system, String systemName, Supplier<List<String>> otherSystems) {
   private static final String DEVICES = "/dev/";
+  private static final int MOST_SUGGESTED = 5;
+
+  /// One that suggests no other system.
+  public NameResolver(Inventory inventory, String system, String systemName) {
+    this(inventory, system, systemName, List::of);
+  }
 
   /// For a system that messages call by its SYSTEM, or else by its own name.
   public NameResolver(Inventory inventory, String system) {
@@ -42,7 +51,14 @@ public record NameResolver(Inventory inventory, String system, String systemName
   }
 
   public Volume volumeOrSnapshot(String name) throws StorageFailure {
-    return find("volume", name, _ -> true);
+    return volumeOrSnapshot(name, "volume");
+  }
+
+  /// The same where something else could have been named too.
+  ///
+  /// @param noun what an error calls it
+  public Volume volumeOrSnapshot(String name, String noun) throws StorageFailure {
+    return find(noun, name, _ -> true);
   }
 
   /// An item in the trash, by its former name or the one it has there.
@@ -234,11 +250,30 @@ public record NameResolver(Inventory inventory, String system, String systemName
 
   private StorageFailure notFound(String noun, String name, Stream<String> known) {
     var path = withoutDevices(name);
+    var others = otherSystems.get();
+    var meant =
+        others.contains(name)
+            ? Optional.of(new Address(name, ""))
+            : Suggestions.meant(path.substring(path.lastIndexOf('@') + 1), known.toList())
+                .map(similar -> new Address(system, similar));
     var hint =
-        Suggestions.meant(path.substring(path.lastIndexOf('@') + 1), known.toList())
-            .map(meant -> "did you mean %s?".formatted(new Address(system, meant).quoted()))
-            .orElse("list the %ss to see their names".formatted(noun));
+        meant
+            .map(address -> "did you mean %s?".formatted(address.quoted()))
+            .orElseGet(() -> whereToLook(noun, others));
     return new StorageFailure.NotFound(
         "there is no %s %s on %s; %s".formatted(noun, Words.printable(name), systemName(), hint));
+  }
+
+  private String whereToLook(String noun, List<String> others) {
+    var here = "list the %ss to see their names".formatted(noun);
+    var prefixes =
+        others.stream()
+            .filter(other -> !other.equals(systemName))
+            .limit(MOST_SUGGESTED)
+            .map(other -> "'" + new Address(other, "") + "'")
+            .collect(Collectors.joining(", "));
+    return prefixes.isEmpty()
+        ? here
+        : "%s; for another system, begin with its prefix (%s)".formatted(here, prefixes);
   }
 }

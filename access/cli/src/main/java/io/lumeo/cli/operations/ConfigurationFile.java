@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 /// @param isUnwritten whether it is that of a pool which has none yet, and so reads as the one that
 ///   `lumeo up` would write
 public record ConfigurationFile(Path path, boolean isUnwritten) {
+  /// This host's LVM as an item of `hosts:`.
+  static final String LOCAL_ENTRY = "{name: here, kind: lvm}";
+
   private static final Path NONE = Path.of("none");
 
   public ConfigurationFile(Path path) {
@@ -90,11 +93,18 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// @throws StorageException.NotFound if it is not
   ConfigurationFolder folder() throws StorageException {
     if (isUnwritten || Files.notExists(path)) {
-      throw new StorageException.NotFound(
-          "there is no configuration %s; name the right file with --config (a pool of 'lumeo up' has one in its folder, such as lumeo-data/lumeo.yaml), or write one: 'hosts: [{name: here, kind: lvm}]' is enough to begin with, lumeo.example.yaml shows the rest, and 'lumeo config import' takes over that of lvm-autoscaler"
-              .formatted(path));
+      throw missing(LOCAL_ENTRY);
     }
     return new ConfigurationFolder(path);
+  }
+
+  /// The failure that it is not there.
+  ///
+  /// @param host the item of `hosts:` to begin one with
+  StorageException missing(String host) {
+    return new StorageException.NotFound(
+        "there is no configuration %s; name the right file with --config (a pool of 'lumeo up' has one in its folder, such as lumeo-data/lumeo.yaml), or write one: 'hosts: [%s]' is enough to begin with, lumeo.example.yaml shows the rest, and 'lumeo config import' takes over that of lvm-autoscaler"
+            .formatted(path, host));
   }
 
   /// Reads it.

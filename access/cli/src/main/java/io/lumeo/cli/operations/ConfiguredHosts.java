@@ -131,11 +131,41 @@ public final class ConfiguredHosts {
         return new HostSettings(host.name(), as(wanted, remote));
       }
     }
-    return HostSettings.onThisHost().stream()
-        .filter(host -> host.name().equals(wanted))
-        .findFirst()
-        .orElse(
-            new HostSettings(systemName(wanted), new RemoteLvm(wanted, Command.DEFAULT_DEADLINE)));
+    return new HostSettings(systemName(wanted), new RemoteLvm(wanted, Command.DEFAULT_DEADLINE));
+  }
+
+  /// The same, but a system that is found on this host comes before an unknown ssh destination.
+  HostSettings meant(String wanted, List<HostSettings> hosts) {
+    var settings = settings(wanted, hosts);
+    return settings.name().equals(systemName(wanted)) ? found(wanted).orElse(settings) : settings;
+  }
+
+  private Optional<HostSettings> found(String name) {
+    return environment.connections().foundSystems().stream()
+        .filter(host -> host.name().equals(name))
+        .findFirst();
+  }
+
+  /// The system that is meant if none is named, on a host without LVM, a pool or a configuration.
+  Optional<HostSettings> inPlaceOfLvm() {
+    if (environment.connections().hasLocalLvm()) {
+      return Optional.empty();
+    }
+    var found = environment.connections().foundSystems();
+    return found.size() == 1 ? Optional.of(found.getFirst()) : Optional.empty();
+  }
+
+  /// The item of `hosts:` by which a first configuration has the system of an address.
+  ///
+  /// @param system a name or an ssh destination; empty for the default system
+  String firstEntry(String system) {
+    var found = system.isEmpty() ? inPlaceOfLvm() : found(system);
+    if (found.isPresent()) {
+      return "{name: %s, kind: %s}".formatted(found.get().name(), found.get().location().kind());
+    }
+    return system.isEmpty() || system.equals(THIS_HOST)
+        ? ConfigurationFile.LOCAL_ENTRY
+        : "{name: there, kind: lvm, ssh: \"%s\"}".formatted(system);
   }
 
   /// The settings of a pool that is named by its folder and not by a configuration.

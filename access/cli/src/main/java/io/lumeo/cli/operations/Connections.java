@@ -4,9 +4,11 @@ import io.lumeo.commands.Commands;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.commands.SshCommands;
 import io.lumeo.commands.helper.HelperCommands;
+import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.StorageFailure;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /// Opens connections to hosts.
 public interface Connections {
@@ -23,6 +25,11 @@ public interface Connections {
     return true;
   }
 
+  /// The systems of other kinds that this host is set up for, which need no configuration.
+  default List<HostSettings> foundSystems() {
+    return List.of();
+  }
+
   /// For real.
   ///
   /// @param runtimeFolder where connections have their sockets
@@ -31,6 +38,11 @@ public interface Connections {
       @Override
       public boolean hasLocalLvm() {
         return LocalCommands.isInstalled("lvm");
+      }
+
+      @Override
+      public List<HostSettings> foundSystems() {
+        return HostSettings.onThisHost();
       }
 
       @Override

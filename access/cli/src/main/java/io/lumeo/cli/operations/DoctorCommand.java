@@ -20,10 +20,13 @@ import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Trouble;
+import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -66,21 +69,90 @@ final class DoctorCommand implements Callable<Integer> {
     if (nagios) {
       return answer();
     }
-    var examination = examine();
+    var round = round();
+    var examination = round.examination();
     var printer = session.printer(options);
     printer.document(
         ExaminationView.of(examination),
-        () -> TextReport.lines(examination).forEach(printer::line));
+        () -> {
+          TextReport.lines(examination).forEach(printer::line);
+          round.scope().forEach(printer::line);
+        });
+    if (round.failure() != null) {
+      throw round.failure();
+    }
     return bites(examination) ? ExitCode.DAMAGED.code() : ExitCode.OK.code();
   }
 
-  private Examination examine() throws StorageFailure, IOException {
+  /// What was found in the systems that answered.
+  ///
+  /// @param scope says which those are, and how to examine the rest; empty if there is only one
+  /// @param failure of the first that did not answer
+  private record Round(
+      Examination examination, List<String> scope, @Nullable StorageFailure failure) {}
 
+  /// Examines the system that is named, else [those here][SystemLocator#here].
+  private Round round() throws StorageFailure, IOException {
     var name = system.replaceFirst(":$", "");
-    var located = session.locate(options, name).configured();
+    if (!name.isEmpty() || options.choosesSystem()) {
+      return new Round(examine(session.locate(options, name)), List.of(), null);
+    }
+    var locator = new SystemLocator(session.environment(), options);
+    var warnings = new ArrayList<String>();
+    var all = locator.all(warnings::add);
+    var examinations = new ArrayList<Examination>();
+    var examined = new ArrayList<String>();
+    StorageFailure first = null;
+    for (var located : locator.here(all)) {
+      try {
+        examinations.add(examine(located));
+        examined.add(located.name());
+      } catch (StorageFailure failure) {
+        if (first == null) {
+          first = failure;
+        } else {
+          warnings.add("%s is left out: %s".formatted(located.name(), failure.getMessage()));
+        }
+      }
+    }
+    warnings.forEach(session.console()::warn);
+    if (examinations.isEmpty()) {
+      throw Objects.requireNonNull(first);
+    }
+    return new Round(together(examinations), scope(all, examined), first);
+  }
+
+  private List<String> scope(List<LocatedSystem> all, List<String> examined) {
+    if (all.size() < 2) {
+      return List.of();
+    }
+    var lines = new ArrayList<>(List.of("examined: " + String.join(", ", examined)));
+    for (var other : all) {
+      if (!examined.contains(other.name())) {
+        var words = new ArrayList<>(List.of("lumeo", "doctor", other.name()));
+        words.addAll(options.hostWords(""));
+        lines.add(
+            words.stream()
+                .map(Words::quoted)
+                .collect(Collectors.joining(" ", "not examined: ", "")));
+      }
+    }
+    return lines;
+  }
+
+  private static Examination together(List<Examination> all) {
+    return new Examination(
+        all.stream().map(Examination::system).collect(Collectors.joining(", ")),
+        all.getFirst().takenAt(),
+        all.stream().flatMap(one -> one.findings().stream()).toList(),
+        all.stream().flatMap(one -> one.gauges().stream()).toList());
+  }
+
+  private Examination examine(LocatedSystem target) throws StorageFailure, IOException {
+    var located = target.configured();
     var host = located.setup();
     var configuration = located.configuration();
-    var words = options.hostWords(name);
+    var words = options.hostWords(target.prefix());
     var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, words));
     var inventory = diagnosis.inventory();
     var rules = configuration.map(OnDemandMonitoring::rules).orElse(Rules.defaults());
@@ -122,7 +194,11 @@ final class DoctorCommand implements Callable<Integer> {
   private int answer() {
     NagiosAnswer answer;
     try {
-      answer = NagiosAnswer.of(examine());
+      var round = round();
+      answer =
+          round.failure() == null || bites(round.examination())
+              ? NagiosAnswer.of(round.examination())
+              : NagiosAnswer.unknown(String.valueOf(round.failure().getMessage()));
     } catch (StorageFailure | IOException e) {
       answer = NagiosAnswer.unknown(String.valueOf(e.getMessage()));
     }

@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A storage system that a command line names. Where a configuration covers it, changes made by
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 /// @param state the state folder of `reader`, which may be another user's
 /// @param known the configuration, if it was read to find the system
 /// @param loader reads the configuration, which takes a YAML parser and a folder that is trusted
+/// @param others the prefixes to suggest for a name that it does not have
 public record LocatedSystem(
     ProcessEnvironment environment,
     String prefix,
@@ -45,7 +47,8 @@ public record LocatedSystem(
     StorageSystem reader,
     Path state,
     Optional<Configuration> known,
-    Loader loader)
+    Loader loader,
+    Supplier<List<String>> others)
     implements StorageSystems.Target {
   /// Makes the system ready for changes.
   @FunctionalInterface
@@ -81,7 +84,7 @@ public record LocatedSystem(
 
   @Override
   public NameResolver names(Inventory inventory) {
-    return new NameResolver(inventory, prefix, name);
+    return new NameResolver(inventory, prefix, name, others);
   }
 
   @Override

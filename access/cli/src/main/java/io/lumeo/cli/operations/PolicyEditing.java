@@ -17,6 +17,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -102,6 +103,9 @@ record PolicyEditing(OperationsSession session, EditOptions options) {
                 .formatted(address.quoted(), volumes.getFirst().quoted()));
       }
       first = file;
+      if (!file.isUnwritten() && Files.notExists(file.path()) && pool(address.system()).isEmpty()) {
+        throw file.missing(new ConfiguredHosts(session.environment()).firstEntry(address.system()));
+      }
       var names = names(address.system(), file.read());
       selectors.add(PolicyEditor.selector(names, address.path()));
       systems.add(names.inventory());
@@ -152,7 +156,10 @@ record PolicyEditing(OperationsSession session, EditOptions options) {
     if (!isHostName(system)) {
       return named;
     }
-    var usual = ConfigurationFile.ifThere(named, session.environment());
+    var usual =
+        Files.exists(ConfigurationFile.of(named, session.environment()).path())
+            ? ConfigurationFile.ifThere(named, session.environment())
+            : Optional.<Configuration>empty();
     var hosts = usual.map(Configuration::hosts).orElse(List.of());
     return system.equals("local") || hosts.contains(ConfiguredHosts.settings(system, hosts))
         ? ConfigurationFile.of(named, session.environment()).path()

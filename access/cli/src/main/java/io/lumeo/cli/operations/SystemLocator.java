@@ -28,8 +28,8 @@ import java.util.stream.Stream;
 ///
 /// A SYSTEM with a slash is the folder of a pool or a cluster. Any other is looked up in the
 /// configuration of `--config`, `LUMEO_CONFIG` or `/etc`; then `local` is this host's LVM; then
-/// come the other hosts in the configuration of the default folder; what is left is an ssh
-/// destination.
+/// come the other hosts in the configuration of the default folder; then those that are found on
+/// this host; what is left is an ssh destination.
 public record SystemLocator(ProcessEnvironment environment, SystemOptions options) {
   private static final String LOCAL = "local";
 
@@ -50,7 +50,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
   }
 
   /// Everything the user has, each once, the default system first: the pool of this folder, the
-  /// configured systems and this host's LVM. If an option chooses a system, only that one.
+  /// configured systems, this host's LVM, and the systems found on this host of whose kind none is
+  /// configured. If an option chooses a system, only that one.
   ///
   /// @param warnings is told, in one line each, of a configuration or system that is left out
   public List<LocatedSystem> all(Consumer<String> warnings) throws StorageFailure, IOException {
@@ -77,6 +78,11 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
     Stream.concat(usual.stream(), orWarn(this::folderConfiguration, warnings).stream())
         .flatMap(SystemLocator::hostsOf)
         .forEach(hosts::add);
+    for (var system : environment.connections().foundSystems()) {
+      if (hosts.stream().noneMatch(host -> areOfOneKind(host.settings(), system))) {
+        hosts.add(new Host(system, usual));
+      }
+    }
     var names = new ArrayList<String>();
     for (var host : hosts) {
       var name = host.settings().name();
@@ -93,6 +99,42 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
       }
     }
     return List.copyOf(found.values());
+  }
+
+  /// Those of [#all] that "here" means: the pool of this folder; else this host's LVM, the systems
+  /// of the kinds that it is set up for, and the only one of a configuration.
+  List<LocatedSystem> here(List<LocatedSystem> all) throws StorageFailure, IOException {
+    var usual = defaultSystem();
+    if (options.choosesSystem() || defaultFolder().isPresent()) {
+      return List.of(usual);
+    }
+    var found = environment.connections().foundSystems();
+    var here = new ArrayList<LocatedSystem>();
+    for (var system : all) {
+      var settings = system.configured().setup().settings();
+      if (system.prefix().isEmpty()
+          || found.stream().anyMatch(one -> areOfOneKind(one, settings))
+          || hosts(system.known()).equals(List.of(settings))) {
+        here.add(system);
+      }
+    }
+    return here.isEmpty() ? List.of(usual) : here;
+  }
+
+  private static boolean areOfOneKind(HostSettings one, HostSettings other) {
+    return one.location().kind().equals(other.location().kind());
+  }
+
+  /// The prefixes that a name without one may have lacked.
+  private List<String> othersThan(String prefix) {
+    if (!prefix.isEmpty()) {
+      return List.of();
+    }
+    try {
+      return all(_ -> {}).stream().map(LocatedSystem::prefix).filter(it -> !it.isEmpty()).toList();
+    } catch (StorageFailure | IOException _) {
+      return List.of(); // only a hint is lost, and the failure that it was for is told
+    }
   }
 
   private LocatedSystem defaultSystem() throws StorageFailure, IOException {
@@ -120,9 +162,9 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
       throw new StorageException.Denied(untrusted.get());
     }
     if (!environment.connections().hasLocalLvm() && usualConfiguration().isEmpty()) {
-      var provided = HostSettings.onThisHost();
-      if (provided.size() == 1) {
-        return host("", provided.getFirst().name());
+      var provided = new ConfiguredHosts(environment).inPlaceOfLvm();
+      if (provided.isPresent()) {
+        return host("", provided.get().name());
       }
       throw new StorageException.NotFound(
           "there is no pool in this folder, and this host has no LVM; make a pool with 'lumeo up', or name its folder with --dir");
@@ -151,7 +193,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
     }
     return located(
         prefix,
-        host.orElseGet(() -> new Host(ConfiguredHosts.settings(name, hosts(usual)), usual)));
+        host.orElseGet(
+            () -> new Host(new ConfiguredHosts(environment).meant(name, hosts(usual)), usual)));
   }
 
   private static Host local(Optional<Configuration> usual) {
@@ -190,7 +233,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
         system.setup().system(),
         state,
         system.configuration(),
-        () -> system);
+        () -> system,
+        () -> othersThan(prefix));
   }
 
   /// Equal for two names of the same storage.
@@ -226,7 +270,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
         reader,
         state,
         Optional.empty(),
-        () -> configured(folder, systems));
+        () -> configured(folder, systems),
+        () -> othersThan(prefix));
   }
 
   private Configured configured(Path folder, ConfiguredHosts systems)

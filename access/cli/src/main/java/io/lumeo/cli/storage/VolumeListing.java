@@ -83,8 +83,9 @@ final class VolumeListing {
     return session.list(
         options,
         address,
-        (target, names) -> {
-          var scope = within(names, address == null ? "" : address.path());
+        (target, outline) -> {
+          var scope = within(outline, address == null ? "" : address.path());
+          var names = exact ? measured(target, outline, scope.and(filter)) : outline;
           var all = names.inventory().volumes().stream().filter(scope).toList();
           snapshotCount +=
               all.stream().filter(one -> one.isSnapshot() && !NameResolver.isTrashed(one)).count();
@@ -93,11 +94,29 @@ final class VolumeListing {
         });
   }
 
+  /// The whole inventory, if the outline does not say what a wanted thin volume holds.
+  private static NameResolver measured(
+      Target target, NameResolver outline, Predicate<Volume> wanted) throws StorageFailure {
+    boolean isUnknown =
+        outline.inventory().volumes().stream()
+            .filter(
+                one -> one.kind() == Volume.Kind.THIN || one.kind() == Volume.Kind.THIN_SNAPSHOT)
+            .filter(wanted)
+            .anyMatch(one -> one.data() == null);
+    return isUnknown ? target.names(target.reader().inventory()) : outline;
+  }
+
   /// Prints all of one volume, counted now.
   void show(Address address, StorageSession.Lookup<Volume> lookup)
       throws StorageFailure, IOException {
     Map<String, @Nullable Object> fields =
-        session.read(options, address, (target, names) -> fields(target, names, lookup.in(names)));
+        session.read(
+            options,
+            address,
+            (target, outline) -> {
+              var names = measured(target, outline, lookup.in(outline)::equals);
+              return fields(target, names, lookup.in(names));
+            });
     session.printer(options).show(fields);
   }
 
@@ -136,7 +155,8 @@ final class VolumeListing {
           volume.pool().equals(pool)
               || inventory.pool(volume.pool()).map(Pool::parent).filter(pool::equals).isPresent();
     }
-    var uuid = names.volumeOrSnapshot(path).uuid();
+    var uuid =
+        names.volumeOrSnapshot(path, path.contains("@") ? "volume" : "pool or volume").uuid();
     return volume ->
         volume.uuid().equals(uuid) || (volume.isSnapshot() && uuid.equals(volume.origin()));
   }
@@ -205,6 +225,10 @@ final class VolumeListing {
         names.inventory().volumes().stream()
             .filter(NameResolver::isTrashed)
             .collect(Collectors.groupingBy(VolumeListing::ownName, Collectors.counting()));
+    var snapshots =
+        names.inventory().volumes().stream()
+            .filter(Volume::isSnapshot)
+            .collect(Collectors.groupingBy(Volume::name, Collectors.counting()));
     var rows = new ArrayList<VolumeRow>();
     for (var volume : volumes) {
       var address = names.address(volume).toString();
@@ -212,13 +236,18 @@ final class VolumeListing {
       if (NameResolver.isTrashed(volume) && trashed.getOrDefault(ownName(volume), 0L) == 1) {
         address = address.substring(0, address.length() - volume.name().length()) + ownName(volume);
       }
-      rows.add(row(volume, address, byUuid.get(volume.origin()), counts.get(volume.uuid())));
+      var origin = byUuid.get(volume.origin());
+      var from = origin == null ? null : ownName(origin);
+      if (origin != null && origin.isSnapshot() && snapshots.getOrDefault(origin.name(), 0L) > 1) {
+        from = names.address(origin).path();
+      }
+      rows.add(row(volume, address, from, counts.get(volume.uuid())));
     }
     return rows;
   }
 
   private static VolumeRow row(
-      Volume volume, String address, @Nullable Volume origin, @Nullable Count count) {
+      Volume volume, String address, @Nullable String origin, @Nullable Count count) {
     var data = volume.data();
     return new VolumeRow(
         volume.name(),
@@ -228,7 +257,7 @@ final class VolumeListing {
         data == null ? null : data.usedBytes(),
         count == null ? null : count.exclusiveBytes(),
         count == null ? null : count.countedAt(),
-        origin == null ? null : ownName(origin),
+        origin,
         volume.createdAt(),
         List.copyOf(volume.tags()),
         volume.attributes().quotaBytes(),

@@ -12,6 +12,7 @@ import io.lumeo.cli.operations.Connections;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.Commands;
+import io.lumeo.configuration.HostSettings;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.testing.ScriptedCommands;
 import java.io.BufferedReader;
@@ -54,6 +55,11 @@ public final class HostFixture {
 
   public Instant now = NOW;
 
+  /// The systems of other kinds that the host is set up for.
+  public final List<HostSettings> found = new ArrayList<>();
+
+  public boolean hasLvm = true;
+
   public HostFixture(Path folder, Commands host) {
     this.folder = folder;
     this.host = host;
@@ -68,6 +74,16 @@ public final class HostFixture {
         folder.resolve("lumeo.yaml"),
         folder.resolve("state"),
         new Connections() {
+          @Override
+          public boolean hasLocalLvm() {
+            return hasLvm;
+          }
+
+          @Override
+          public List<HostSettings> foundSystems() {
+            return found;
+          }
+
           @Override
           public Commands local(boolean sudo) {
             connections.add(sudo ? "sudo" : "local");

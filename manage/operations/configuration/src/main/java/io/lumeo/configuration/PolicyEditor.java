@@ -48,13 +48,14 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
         List.of());
   }
 
-  /// The id of a new policy that is given none: its first volume, with the schedule if that is
-  /// taken, and with a number if a removed policy has left snapshots under it.
+  /// The id of a new policy that is given none: its first volume (for all of a pool, that pool),
+  /// with the schedule if that is taken, and with a number if a removed policy has left snapshots
+  /// under it.
   ///
   /// @param former as for [#add]
   public String freeId(PolicyChange wanted, Set<String> former) {
-    var name = wanted.volumes().getFirst().name().text().toLowerCase(Locale.ROOT);
-    var plain = name.replaceAll("[^a-z0-9._-]", "").replaceAll("^[._-]+|[._-]+$", "");
+    var first = wanted.volumes().getFirst();
+    var plain = plain(first.name()).isEmpty() ? plain(first.pool()) : plain(first.name());
     var id = plain.isEmpty() ? "all" : plain.substring(0, Math.min(plain.length(), 50));
     var schedule = String.valueOf(wanted.schedule());
     var usual =
@@ -66,6 +67,11 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
       free = usual + "-" + n;
     }
     return free;
+  }
+
+  private static String plain(Glob pattern) {
+    var name = pattern.text().toLowerCase(Locale.ROOT);
+    return name.replaceAll("[^a-z0-9._-]", "").replaceAll("^[._-]+|[._-]+$", "");
   }
 
   /// The files with a new policy, which needs volumes and a schedule.

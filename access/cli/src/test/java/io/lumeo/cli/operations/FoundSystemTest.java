@@ -1,0 +1,159 @@
+package io.lumeo.cli.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageDriver;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.testing.FakeDriver;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A host that has LVM, and is set up for a system of another kind.
+class FoundSystemTest {
+  private static final String FULL = "Data of shelf upper on rack";
+
+  @TempDir Path folder;
+
+  private final SimulatedHost host = new SimulatedHost();
+  private HostFixture lumeo;
+
+  /// Registered in `META-INF/services`. Its outline does not say what volumes hold.
+  public static final class RackDriver implements StorageDriver {
+    @Override
+    public String kind() {
+      return "rack";
+    }
+
+    @Override
+    public StorageSystem open(
+        String name, Map<String, String> options, Path state, InstantSource clock) {
+      return new ForwardingSystem(new FakeDriver().open(name, options, state, clock)) {
+        @Override
+        public Inventory outline() throws StorageFailure {
+          var all = inventory();
+          var unknown = Collections.<String, Object>singletonMap("data", null);
+          var bare = all.volumes().stream().map(it -> Records.with(it, unknown)).toList();
+          return Records.with(all, "volumes", bare);
+        }
+      };
+    }
+  }
+
+  @BeforeEach
+  void make() {
+    lumeo = new HostFixture(folder, host);
+    lumeo.found.add(
+        new HostSettings("rack", new HostSettings.Provided(new RackDriver(), Map.of())));
+  }
+
+  private void configure(String hosts) throws IOException {
+    Files.writeString(
+        folder.resolve("lumeo.yaml"),
+        "state: %1$s/state\naudit: {file: %1$s/audit.jsonl}\n%2$s\n".formatted(folder, hosts));
+  }
+
+  private void fill() {
+    lumeo.ok("volume create rack:upper/huge 2G");
+    var rack = FakeDriver.opened("rack", folder.resolve("state"));
+    rack.write(rack.contents().volume("upper/huge").orElseThrow().uuid(), 1000L << 20);
+  }
+
+  @Test
+  void theDoctorExaminesItFoundOrConfigured() throws IOException {
+    assertThat(lumeo.run("doctor").out()).contains("examined: local, rack");
+    fill();
+    assertThat(lumeo.run("doctor").out()).contains(FULL);
+    assertThat(lumeo.run("doctor", "--nagios").out()).startsWith("LUMEO CRITICAL");
+    assertThat(lumeo.run("doctor", "local").out()).doesNotContain(FULL);
+
+    configure("hosts: [{name: rack, kind: rack}]");
+    lumeo.found.clear();
+    assertThat(lumeo.run("doctor").out()).contains(FULL);
+    lumeo.hasLvm = false;
+    assertThat(lumeo.run("doctor").exitCode()).isEqualTo(14);
+  }
+
+  @Test
+  void theDoctorNamesWhatItLeavesOut() throws IOException {
+    configure("hosts: [{name: mine, kind: rack}, {name: db, kind: lvm, ssh: db1}]");
+
+    assertThat(lumeo.run("doctor").out().lines())
+        .endsWith("examined: local, mine", "not examined: lumeo doctor db");
+  }
+
+  @Test
+  void aSystemThatDoesNotAnswerIsNoAllClearAndHidesNoOther() {
+    host.inject(SimulatedHost.Trouble.UNREACHABLE, 0);
+    assertThat(lumeo.run("doctor", "--nagios").out()).startsWith("LUMEO UNKNOWN");
+    fill();
+
+    host.inject(SimulatedHost.Trouble.UNREACHABLE, 0);
+    var outcome = lumeo.run("doctor");
+
+    assertThat(outcome.out()).contains(FULL, "not examined: lumeo doctor local");
+    assertThat(outcome.exitCode()).isEqualTo(15);
+  }
+
+  private void followAdvice(String volume) throws IOException {
+    Files.deleteIfExists(folder.resolve("lumeo.yaml"));
+    var said = lumeo.run("policy", "add", volume, "--hourly").err();
+    configure(said.replaceFirst("(?s).*'(hosts: .*)' is enough.*", "$1"));
+    assertThat(lumeo.ok("policy add %s --hourly --dry-run".formatted(volume))).contains("policy");
+  }
+
+  @Test
+  void theAdvisedConfigurationHasTheSystemThatWasAddressed() throws IOException {
+    host.thick("data", 50);
+    followAdvice("rack:upper/books");
+    followAdvice("local:vg/data");
+    followAdvice("me@db1:vg/data");
+    lumeo.hasLvm = false;
+    followAdvice("upper/books");
+  }
+
+  @Test
+  void aPolicyForAWholePoolIsCalledAfterIt() throws IOException {
+    configure("hosts: [{name: rack, kind: rack}]");
+
+    assertThat(lumeo.ok("policy add rack:upper/* --daily --dry-run")).contains("policy 'upper'");
+  }
+
+  @Test
+  void listsHaveItAndRefusalsNameIt() {
+    assertThat(lumeo.ok("pool list")).contains("rack:upper");
+    assertThat(lumeo.ok("volume list")).contains("rack:upper/books");
+    lumeo.fails(3, "begin with its prefix ('rack:')", "volume create upper/mine 32M");
+    lumeo.fails(3, "did you mean rack:?", "volume list rack");
+    lumeo.fails(3, "there is no pool or volume nope on rack", "volume list rack:nope");
+  }
+
+  @Test
+  void anExactListSaysWhatVolumesHold() {
+    assertThat(lumeo.ok("volume list rack:")).containsPattern("512 MiB +- ");
+    assertThat(lumeo.ok("volume list rack: --exact")).containsPattern("512 MiB +\\d");
+  }
+
+  @Test
+  void anOriginIsToldFromItsNamesake() {
+    lumeo.ok("volume create rack:lower/maps 8M");
+    lumeo.ok("snapshot create rack:upper/books base");
+    lumeo.ok("snapshot create rack:lower/maps base");
+    lumeo.ok("clone rack:upper/books@base copy");
+
+    assertThat(lumeo.ok("volume list rack:copy")).contains(" upper/books@base ");
+  }
+}
