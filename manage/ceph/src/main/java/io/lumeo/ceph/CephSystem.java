@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 /// The RBD images of one Ceph cluster as a [StorageSystem]. Safe for use by several threads.
 final class CephSystem implements StorageSystem {
   /// `ceph` takes a third of a second of a processor to start, and the manager's figures are
-  /// seconds old anyway: [#usage] asks no more often.
+  /// seconds old anyway: [#usage] and [#outline] ask no more often.
   private static final Duration FIGURES_LAST = Duration.ofSeconds(30);
 
   /// For so long the clone of another host's inspection is left to that.
@@ -121,10 +121,19 @@ final class CephSystem implements StorageSystem {
   }
 
   private Look look(boolean withSizes) throws StorageFailure {
-    var look = Look.take(client, reader, directory, clock.instant(), withSizes);
+    var now = clock.instant();
+    var map = newMap();
+    var poll = lastPoll;
+    // A pool that is new, has become full or has another quota gets new figures at once.
+    if (withSizes
+        || poll == null
+        || isOld(poll.takenAt())
+        || !poll.map().pools().equals(map.pools())) {
+      poll = new Poll(now, map, reader.figures());
+      lastPoll = poll;
+    }
+    var look = Look.take(client, reader, directory, now, map, poll.figures(), withSizes);
     lastLook = look;
-    lastMap = new Recent(look.takenAt(), look.map());
-    lastPoll = new Poll(look.takenAt(), look.map(), look.figures());
     return look;
   }
 
@@ -403,7 +412,9 @@ final class CephSystem implements StorageSystem {
     if (!draft.doesTheSameAs(plan) || !draft.plan().preconditions().equals(plan.preconditions())) {
       throw new Moved("the pool has changed, and the plan would be another now; plan again");
     }
-    if (plan.change() instanceof Change.ExtendPoolData) {
+    // The next copy must not count on the room that this one has taken.
+    if (plan.change() instanceof Change.ExtendPoolData
+        || plan.change() instanceof Change.CompleteCopy) {
       lastPoll = null;
     }
     var entry = PlanEntry.begin(new Draft<>(plan, draft.volumes(), draft.steps()), clock.instant());

@@ -51,14 +51,19 @@ record Look(
 
   /// @param withSizes whether to ask what each image holds
   static Look take(
-      CephClient client, CephReader reader, Directory directory, Instant now, boolean withSizes)
+      CephClient client,
+      CephReader reader,
+      Directory directory,
+      Instant now,
+      OsdMap map,
+      Figures figures,
+      boolean withSizes)
       throws StorageFailure {
-    var map = reader.osdMap();
     var look =
         new Look(
             now,
             map,
-            reader.figures(),
+            figures,
             new ArrayList<>(),
             new HashMap<>(),
             new ArrayList<>(),

@@ -97,12 +97,12 @@ class DataPoolsTest {
   void spaceThatPoolsAndNamespacesShareCountsOnce() throws StorageFailure {
     ceph.rbd("namespace", "create", "rbd/tenant");
     host.rbd.storedBytes = 10 * MIB;
-    assertThat(ceph.system().outline().space())
+    assertThat(ceph.system().inventory().space())
         .isEqualTo(new Usage(70 * MIB + (1L << 32), 70 * MIB));
 
     host.rbd.quotaBytes = 100 * MIB;
 
-    assertThat(ceph.system().outline().space()).isEqualTo(new Usage(164 * MIB, 70 * MIB));
+    assertThat(ceph.system().inventory().space()).isEqualTo(new Usage(164 * MIB, 70 * MIB));
   }
 
   @Test

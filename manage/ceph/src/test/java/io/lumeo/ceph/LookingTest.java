@@ -19,11 +19,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,6 +52,22 @@ class LookingTest {
     host.ran.clear();
     ceph.symptoms();
     return host.ran.size();
+  }
+
+  @Test
+  void outlinesShareTheirFiguresUntilThoseAreOldOrAPoolChanges() throws StorageFailure {
+    var now = new AtomicReference<>(Instant.EPOCH);
+    var system = Client.of(host, Map.of(), state, now::get).system();
+    var runs = new ArrayList<Long>();
+    for (int second : List.of(0, 10, 29, 30, 31, 32)) {
+      now.set(Instant.ofEpochSecond(second));
+      host.rbd.quotaBytes = second < 32 ? 0 : 8 * MIB;
+      host.ran.clear();
+      system.outline();
+      runs.add(host.ran.stream().filter(it -> it.program().equals("ceph")).count());
+    }
+
+    assertThat(runs).containsExactly(4L, 1L, 1L, 4L, 1L, 4L);
   }
 
   @Test
@@ -167,7 +185,7 @@ class LookingTest {
 
     warn("MGR_DOWN", "no active mgr", false);
 
-    assertThat(ceph.system().outline().pools().getFirst().data().usedBytes()).isEqualTo(5 * MIB);
+    assertThat(ceph.system().inventory().pools().getFirst().data().usedBytes()).isEqualTo(5 * MIB);
   }
 
   @Test

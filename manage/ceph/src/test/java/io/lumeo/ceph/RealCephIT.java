@@ -129,7 +129,7 @@ class RealCephIT extends ChangesSuite {
   private static void awaitPool(Client ceph, Health.State state) {
     await()
         .pollInterval(BETWEEN_LOOKS)
-        .until(() -> ceph.system().outline().pools().getFirst().health().state() == state);
+        .until(() -> ceph.system().inventory().pools().getFirst().health().state() == state);
   }
 
   @Test
@@ -159,7 +159,7 @@ class RealCephIT extends ChangesSuite {
   }
 
   private static long usedBytes(Client ceph, String pool) throws StorageFailure {
-    return ceph.system().outline().pool(pool).orElseThrow().data().usedBytes();
+    return ceph.system().inventory().pool(pool).orElseThrow().data().usedBytes();
   }
 
   private static void awaitUsed(Client ceph, String pool, long bytes) {

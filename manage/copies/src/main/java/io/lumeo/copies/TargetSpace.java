@@ -19,9 +19,12 @@ import java.util.Objects;
 /// @param pool as it was when the copy was planned
 public record TargetSpace(StorageSystem system, Pool pool) {
 
-  /// Checks the extents against the free space at planning time.
-  public void check(List<Extent> parts) throws OutOfSpace {
-    check(parts, pool.data());
+  /// Checks the extents against the free space at planning time. As an outline's figures may be
+  /// some seconds old, only an inventory refuses.
+  public void check(List<Extent> parts) throws StorageFailure {
+    if (needed(parts) > pool.data().freeBytes()) {
+      check(parts, system.inventory().pool(pool.uuid()).orElse(pool).data());
+    }
   }
 
   /// Checks them against the free space now.
@@ -35,10 +38,13 @@ public record TargetSpace(StorageSystem system, Pool pool) {
     check(parts, now.orElse(pool.data()));
   }
 
+  /// In bytes. A copy is made without options.
+  private long needed(List<Extent> parts) {
+    return Extent.coveredBytes(parts, pool.unitBytes()) * pool.traits().replicasOfNew(Map.of());
+  }
+
   private void check(List<Extent> parts, Usage data) throws OutOfSpace {
-    // A copy is made without options.
-    long needed =
-        Extent.coveredBytes(parts, pool.unitBytes()) * pool.traits().replicasOfNew(Map.of());
+    long needed = needed(parts);
     long missing = needed - data.freeBytes();
     if (missing > 0) {
       throw new OutOfSpace(

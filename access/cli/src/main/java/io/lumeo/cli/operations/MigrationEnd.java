@@ -1,5 +1,6 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.agent.runs.Cutover;
 import io.lumeo.agent.runs.MovedVolume;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.configuration.Hook;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /// `lumeo migration finish` and `cancel`.
 record MigrationEnd(Migrations migrations) {
@@ -24,8 +26,33 @@ record MigrationEnd(Migrations migrations) {
       migrations.migrator().rehearse(sides, stop.isPresent() || patience.isPositive());
       return migrations.printer().would("finish: " + sides.migration().policy().title());
     }
-    print(address, migrations.watched(migrator -> migrator.finish(sides, stop, patience)));
+    var session = migrations.session();
+    MovedVolume moved;
+    try (var line = session.transferLine(migrations.options().output())) {
+      Consumer<Cutover.Stage> say =
+          stage -> {
+            line.erase();
+            session.console().warn(words(stage));
+          };
+      moved = migrations.migrator(line).finish(sides, stop, patience, say);
+    }
+    print(address, moved);
     return ExitCode.OK.code();
+  }
+
+  private static String words(Cutover.Stage stage) {
+    return switch (stage) {
+      case CHECKING -> "checking both pools";
+      case CATCHING_UP -> "catching up while the volume is in use";
+      case STOPPING_WRITER -> "running the command that stops the writer";
+      case AWAITING_WRITER -> "waiting until nothing uses the volume";
+      case FENCING -> "renaming the old volume, so that no writer finds it";
+      case CARRYING -> "carrying the last difference";
+      case COMPARING -> "checking that nothing was written meanwhile";
+      case CREATING -> "making the new volume";
+      case CONFIRMING -> "checking that the old volume is still unchanged";
+      case TIDYING -> "deleting the migration's snapshots and copies";
+    };
   }
 
   private void print(Address address, MovedVolume moved) {

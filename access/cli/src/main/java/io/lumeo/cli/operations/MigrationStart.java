@@ -42,6 +42,12 @@ record MigrationStart(Migrations migrations) {
             : catchUp(address, sides);
       }
     }
+    Migration.checkArrivalFinished(configuration, volume); // before a pool is made
+    if (Address.folderOf(destination.system()).isPresent() && !destination.needsPool()) {
+      // A folder that the volume came from may have that migration in a configuration of its own.
+      var ofTarget = migrations.policies().fileOf(destination.system());
+      Migration.checkArrivalFinished(ofTarget.read(), volume);
+    }
     if (destination.needsPool()) {
       if (isDry) {
         return migrations.printer().would("make a pool there, and " + what);

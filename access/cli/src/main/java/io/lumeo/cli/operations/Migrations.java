@@ -88,7 +88,7 @@ record Migrations(OperationsSession session, EditOptions options, ConfigurationF
     }
   }
 
-  private Migrator migrator(Progress progress) throws IOException {
+  Migrator migrator(Progress progress) throws IOException {
     var environment = session.environment();
     return new Migrator(this, environment.byHand(), environment.time(), progress);
   }

@@ -83,7 +83,13 @@ final class TransferLine implements Progress, AutoCloseable {
 
   @Override
   public void close() {
+    erase();
+  }
+
+  /// Makes room for other output. The next report begins a new line.
+  void erase() {
     if (!points.isEmpty()) {
+      points.clear();
       out.print("\r\u001b[K");
       out.flush();
     }

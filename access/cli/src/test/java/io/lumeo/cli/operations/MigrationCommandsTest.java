@@ -80,6 +80,13 @@ class MigrationCommandsTest {
     return ScriptedCommands.success("");
   }
 
+  /// Returns the output of a command that says its steps on standard error.
+  private String finish(String line) {
+    var result = lumeo.run(line.split(" "));
+    assertThat(result.exitCode()).as(result.err()).isZero();
+    return result.out();
+  }
+
   private Volumes open(String pool) throws IOException {
     return Volumes.open(PoolFiles.in(folder.resolve(pool)), null);
   }
@@ -117,7 +124,7 @@ class MigrationCommandsTest {
     assertThat(lumeo.ok("migration list")).containsPattern("new:photos +copying +2.* 0 B");
     write("old", 2, 3);
 
-    assertThat(lumeo.ok("migration finish old:photos"))
+    assertThat(finish("migration finish old:photos"))
         .contains("is now %s/new:photos; 1 MiB carried".formatted(folder))
         .contains("policy 'daily' took snapshots of the old volume");
     assertThat(content("new")).containsExactly(1, 2, 3, 0);
@@ -128,7 +135,7 @@ class MigrationCommandsTest {
     write("new", 0, 4);
     assertThat(lumeo.ok("migration start new:photos " + folder.resolve("old")))
         .contains("1 MiB carried");
-    var back = lumeo.ok("migration finish new:photos");
+    var back = finish("migration finish new:photos");
     assertThat(content("old")).containsExactly(4, 2, 3, 0);
     back.lines()
         .filter(line -> line.startsWith("  lumeo "))
@@ -148,11 +155,32 @@ class MigrationCommandsTest {
     write("old", 1, 2);
     assertThat(lumeo.ok(start)).contains("1 MiB carried");
 
-    assertThat(lumeo.ok("migration finish %s/old:photos".formatted(folder)))
+    assertThat(finish("migration finish %s/old:photos".formatted(folder)))
         .contains("is now %s/new:photos".formatted(folder));
     assertThat(content("new")).containsExactly(1, 2, 0, 0);
     assertThat(lumeo.ok("migration start %1$s/new:photos %1$s/old".formatted(folder)))
         .contains("0 B carried");
+  }
+
+  @Test
+  void aVolumeDoesNotMoveBackBeforeItsArrivalIsFinished() throws IOException {
+    Files.delete(folder.resolve("lumeo.yaml"));
+    lumeo.ok("migration start %1$s/old:photos %1$s/new".formatted(folder));
+    Path policies;
+    try (var files = Files.walk(folder.resolve("old"))) {
+      policies = files.filter(file -> file.endsWith("policies.yaml")).findFirst().orElseThrow();
+    }
+    var underWay = Files.readString(policies);
+    assertThat(lumeo.run("migration", "finish", folder + "/old:photos").err())
+        .as("without a terminal too")
+        .containsSubsequence("checking both pools", "carrying the last", "making the new volume");
+    Files.writeString(policies, underWay); // as if it was killed before its last step
+
+    var refusal = lumeo.run("migration", "start", folder + "/new:photos", folder + "/old").err();
+
+    assertThat(refusal).contains("is not finished");
+    finish(refusal.replaceAll("(?s).*first: lumeo ", "").strip());
+    lumeo.ok("migration start %1$s/new:photos %1$s/old".formatted(folder));
   }
 
   @Test
@@ -216,7 +244,7 @@ class MigrationCommandsTest {
     host.beforeEachChange(_ -> {});
     assertThat(lumeo.ok("migration list")).contains("finishing");
 
-    assertThat(lumeo.ok("migration finish here:mail"))
+    assertThat(finish("migration finish here:mail"))
         .contains("is now here:vg/mail, at /dev/vg/mail", "delete it with the tool that did");
     assertThat(lumeo.ok("plan list --host here")).doesNotContain("rename");
   }

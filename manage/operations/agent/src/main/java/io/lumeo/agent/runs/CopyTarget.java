@@ -20,7 +20,12 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
   /// @param pool its name, `vg0/thin` or `thin`; empty for the only one that the host has
   /// @throws StorageFailure if the host cannot be looked at, or has no such pool
   public static CopyTarget on(HostSetup host, Optional<String> pool) throws StorageFailure {
-    var inventory = host.system().outline();
+    return in(host, host.system().outline(), pool);
+  }
+
+  /// The same by a look that was just taken.
+  static CopyTarget in(HostSetup host, Inventory inventory, Optional<String> pool)
+      throws StorageFailure {
     var all = inventory.pools().stream().filter(Pool::isThin).toList();
     var meant =
         all.stream().filter(one -> pool.isEmpty() || isCalled(inventory, one, pool.get())).toList();

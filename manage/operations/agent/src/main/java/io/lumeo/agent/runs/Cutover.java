@@ -16,24 +16,41 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /// Finishes a [Migration], whose locks the caller holds. For one use.
 ///
 /// ```text
-/// writer gone -> fence -> last snapshot, carried -> unchanged? -> clone -> name -> unchanged? -> tidy
+/// writer gone -> fence -> last snapshot, carried -> unchanged? -> clone -> tag -> name -> unchanged? -> tidy
 ///                  ^-------- a failure takes the fence away --------^
 /// ```
 ///
 /// The new volume's name is the commit. Before it nothing counts, and another attempt starts over
-/// with what has arrived; after it another attempt only does the rest.
+/// with what has arrived; after it another attempt only does the rest, and never carries again. The
+/// old volume's [tag][Migration#departureTag] tells that even when the new one is gone.
 public final class Cutover {
   private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(1);
 
   private final MigrationRun run;
   private final Migration migration;
   private final Progress progress;
+  private final Consumer<Stage> stages;
   private long carriedBytes;
+
+  /// What a finish is doing, in their order. It leaves out those that it does not need.
+  public enum Stage {
+    CHECKING,
+    CATCHING_UP,
+    STOPPING_WRITER,
+    AWAITING_WRITER,
+    FENCING,
+    CARRYING,
+    COMPARING,
+    CREATING,
+    CONFIRMING,
+    TIDYING
+  }
 
   /// A finished migration.
   ///
@@ -43,31 +60,42 @@ public final class Cutover {
   /// @param carriedBytes while the old one was fenced
   /// @param unselecting the ids of the policies that were for the old one and are not for the new
   /// @param left what could not be deleted, in sentences
+  /// @param here the source as it was last seen
+  /// @param there the same of the target
   public record Finished(
       Volume volume,
       Optional<Volume> old,
       Optional<Volume> lastSnapshot,
       long carriedBytes,
       List<String> unselecting,
-      List<String> left) {}
+      List<String> left,
+      Inventory here,
+      Inventory there) {}
 
-  public Cutover(MigrationRun run, Progress progress) {
+  /// @param stages hears of each as it begins
+  public Cutover(MigrationRun run, Progress progress, Consumer<Stage> stages) {
     this.run = run;
     this.migration = run.migration();
     this.progress = progress;
+    this.stages = stages;
   }
 
   /// Refuses what [#finish] would refuse at once. Nothing is changed.
   ///
   /// @param mayBeInUse whether the writer will be stopped or waited for
   public void rehearse(boolean mayBeInUse) throws StorageFailure, IOException {
-    if (migration.arrivedIn(run.there()).isEmpty()) {
-      check(mayBeInUse);
+    var here = run.here();
+    var there = run.there();
+    if (migration.isCommitted(here, there)) {
+      var _ = arrived(there);
+    } else {
+      check(here, there, mayBeInUse);
     }
   }
 
-  private void check(boolean mayBeInUse) throws StorageFailure, IOException {
-    run.check();
+  private void check(Inventory here, CopyTarget there, boolean mayBeInUse)
+      throws StorageFailure, IOException {
+    run.check(here, there);
     if (!mayBeInUse) {
       checkUnused();
     }
@@ -78,38 +106,43 @@ public final class Cutover {
   /// @param stop stops the writer, on the host that has the volume
   /// @param patience how long the writer is waited for
   /// @throws Busy if the volume is in use, or was written to before the new one had its name
-  /// @throws StorageFailure.Refused if it was written to afterwards
+  /// @throws StorageFailure.Refused if it was written to afterwards, or the new one is gone
   /// @throws StorageFailure.Cancelled if a cancel comes before the volume is fenced
   public Finished finish(Optional<Hook> stop, Duration patience)
       throws StorageFailure, IOException, InterruptedException {
     return run.recorded(
         "migration.finish",
         () -> {
-          run.settle(run.context().host());
-          run.settle(run.target());
-          if (migration.arrivedIn(run.there()).isEmpty()) {
-            check(stop.isPresent() || patience.isPositive());
-            stopWriter(stop, patience);
-            commit(draftBehindFence());
+          stages.accept(Stage.CHECKING);
+          var here = run.settle(run.context().host());
+          var there = run.settleTarget();
+          if (!migration.isCommitted(here, there)) {
+            check(here, there, stop.isPresent() || patience.isPositive());
+            stopWriter(here, stop, patience);
+            commit(draftBehindFence(hasDrafts(here) || hasDrafts(there.inventory())));
           }
           return conclude();
         });
   }
 
+  /// Only a finish makes them, so the answer holds for as long as the locks do.
+  private boolean hasDrafts(Inventory side) {
+    return side.volumes().stream().anyMatch(one -> one.tags().contains(migration.tag()));
+  }
+
   /// As much as possible is carried while the writer still runs.
-  private void stopWriter(Optional<Hook> stop, Duration patience)
+  private void stopWriter(Inventory here, Optional<Hook> stop, Duration patience)
       throws StorageFailure, IOException, InterruptedException {
     if (isInUse()) {
+      stages.accept(Stage.CATCHING_UP);
       var _ = run.catchUp(progress);
-    } else {
-      var here = run.here();
-      if (migration.isFenced(here, run.volume(here))) {
-        return; // a finish that was killed has stopped it
-      }
+    } else if (migration.isFenced(here)) {
+      return; // a finish that was killed has stopped it
     }
     var context = run.context();
     giveWayToCancel();
     if (stop.isPresent()) {
+      stages.accept(Stage.STOPPING_WRITER);
       var hooks = new Hooks(context, ResolvedPolicy.of(migration.policy()), context.now());
       var result = hooks.stop(stop.get());
       if (!result.isGood()) {
@@ -118,15 +151,22 @@ public final class Cutover {
     }
     var time = context.state().time();
     long began = time.nanos();
-    while (isInUse() && Duration.ofNanos(time.nanos() - began).compareTo(patience) < 0) {
+    var isInUse = isInUse();
+    if (isInUse && patience.isPositive()) {
+      stages.accept(Stage.AWAITING_WRITER);
+    }
+    while (isInUse && Duration.ofNanos(time.nanos() - began).compareTo(patience) < 0) {
       if (progress.isCancelled()) {
         throw new StorageFailure.Cancelled("waiting was stopped; the volume has not moved");
       }
       giveWayToCancel();
       time.newWakeup().await(BETWEEN_LOOKS);
+      isInUse = isInUse();
     }
     giveWayToCancel();
-    checkUnused();
+    if (isInUse) {
+      checkUnused();
+    }
   }
 
   private void giveWayToCancel() throws StorageFailure {
@@ -155,16 +195,24 @@ public final class Cutover {
   }
 
   /// Makes the new volume under a name that nobody looks for.
-  private Volume draftBehindFence() throws StorageFailure, IOException {
+  private Volume draftBehindFence(boolean hasDrafts) throws StorageFailure, IOException {
     try {
-      var left = run.deleteDrafts();
+      stages.accept(Stage.FENCING);
+      var left = hasDrafts ? run.deleteDrafts() : List.<String>of();
       if (!left.isEmpty()) {
         throw new Busy(left.getFirst());
       }
-      fence();
+      var old = fence();
+      stages.accept(Stage.CARRYING);
       var copied = run.catchUp(progress);
       carriedBytes = copied.carriedBytes();
-      return draft(copied.volume(), lastSnapshot(copied.volume()));
+      stages.accept(Stage.COMPARING);
+      var there = run.there();
+      var last = lastSnapshot(there, copied.volume());
+      stages.accept(Stage.CREATING);
+      var draft = draft(there, copied.volume(), old, last);
+      run.markDeparture();
+      return draft;
     } catch (StorageFailure | IOException | RuntimeException failure) {
       unfenceAfter(failure, false);
       throw failure;
@@ -186,11 +234,8 @@ public final class Cutover {
   /// @return whether it did
   private boolean unfenceAfter(Exception failure, boolean mayHaveArrived) throws StorageFailure {
     try {
-      if (mayHaveArrived) {
-        run.settle(run.target());
-        if (migration.arrivedIn(run.there()).isPresent()) {
-          return false;
-        }
+      if (mayHaveArrived && migration.isCommitted(run.here(), run.settleTarget())) {
+        return false;
       }
       run.unfence();
       return true;
@@ -204,7 +249,9 @@ public final class Cutover {
   }
 
   /// Whoever came before the new name is seen afterwards.
-  private void fence() throws StorageFailure {
+  ///
+  /// @return the volume as it was before
+  private Volume fence() throws StorageFailure {
     var here = run.here();
     var volume = run.volume(here);
     var host = run.context().host();
@@ -213,12 +260,12 @@ public final class Cutover {
     }
     run.applyIfSupported(host, new Change.Activate(volume.uuid(), false));
     checkUnused();
+    return volume;
   }
 
   /// Takes the snapshot that stays, and proves that the copy with this uuid holds the same.
-  private Volume lastSnapshot(String copy) throws StorageFailure {
-    var copied =
-        run.there().inventory().volume(copy).flatMap(whole -> OwnTags.copiedIn(whole.tags()));
+  private Volume lastSnapshot(CopyTarget there, String copy) throws StorageFailure {
+    var copied = there.inventory().volume(copy).flatMap(whole -> OwnTags.copiedIn(whole.tags()));
     checkUnused();
     var here = run.here();
     var volume = run.volume(here);
@@ -242,9 +289,9 @@ public final class Cutover {
 
   /// Its first snapshot is the base for moving back. The copy is not: few systems can compare a
   /// clone with its origin.
-  private Volume draft(String copy, Volume last) throws StorageFailure {
-    var there = run.there();
-    var tags = MigrationRun.tagsOfPeople(run.volume(run.here()));
+  private Volume draft(CopyTarget there, String copy, Volume old, Volume last)
+      throws StorageFailure {
+    var tags = MigrationRun.tagsOfPeople(old);
     tags.add(migration.tag());
     var clone = new Change.CreateClone(copy, migration.draftName(there), false, tags);
     var draft = run.make(run.target(), clone, copy);
@@ -259,6 +306,7 @@ public final class Cutover {
 
   /// What follows the commit; all of it can be repeated.
   private Finished conclude() throws StorageFailure {
+    stages.accept(Stage.CONFIRMING);
     run.activate(arrived(run.there()));
     var here = run.here();
     var old = migration.volumeIn(here);
@@ -268,13 +316,14 @@ public final class Cutover {
             .findFirst();
     if (old.isPresent()) {
       checkUnused();
-      if (last.isEmpty() || differ(run.snapshot(), last.get())) {
+      if (last.isEmpty() || differ(run.snapshot(here), last.get())) {
         throw writtenAfterCommit(here.nameOf(old.get()));
       }
     }
-    var left = run.deleteSnapshotsAndCopies();
+    stages.accept(Stage.TIDYING);
     var there = run.there();
     var volume = arrived(there);
+    var left = run.deleteSnapshotsAndCopies(there);
     var unselecting =
         run.context().configuration().policies().stream()
             .filter(policy ->
@@ -285,7 +334,8 @@ public final class Cutover {
                         .contains(volume))
             .map(PolicySettings::id)
             .toList();
-    return new Finished(volume, old, last, carriedBytes, unselecting, left);
+    return new Finished(
+        volume, old, last, carriedBytes, unselecting, left, here, there.inventory());
   }
 
   /// The new volume may have been in use for days, if a finish was killed.
@@ -296,7 +346,7 @@ public final class Cutover {
                 migration.source().name(),
                 old,
                 isNewUntouched()
-                    ? "to carry that, delete the new volume and finish again"
+                    ? "to carry that, cancel the migration, delete the new volume and move the old one anew"
                     : "so may the new volume, so delete neither before you have compared them"));
   }
 
@@ -324,8 +374,9 @@ public final class Cutover {
     return migration
         .arrivedIn(there)
         .orElseThrow(() ->
-            new StorageFailure.NotFound(
-                "what was made on %s is gone; try again".formatted(run.target().name())));
+            new StorageFailure.Refused(
+                "%s; the old volume may be out of date, so it is not carried again; cancel the migration, which keeps it"
+                    .formatted(run.goneSince())));
   }
 
   /// Whether a policy selected the volume under its former name.

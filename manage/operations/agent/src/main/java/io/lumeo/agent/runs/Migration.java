@@ -6,8 +6,10 @@ import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.MigrationSettings;
 import io.lumeo.configuration.PolicySettings;
 import io.lumeo.configuration.Selector;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.Words;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /// A policy that copies one volume to another pool until somebody finishes or cancels it.
 ///
@@ -22,6 +25,7 @@ import java.util.random.RandomGenerator;
 public record Migration(PolicySettings policy, MigrationSettings settings) {
   private static final int MARK_LENGTH = 6;
   private static final int LONGEST_STEM = 16;
+  private static final String DEPARTED = "lumeo.departed=";
 
   /// Empty for an ordinary policy.
   public static Optional<Migration> of(PolicySettings policy) {
@@ -40,6 +44,20 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
         .findFirst()
         .orElseThrow(
             () -> new NotFound("no migration '%s' is under way".formatted(Words.printable(id))));
+  }
+
+  /// Refuses to move a volume on while a migration of this configuration still brings it.
+  public static void checkArrivalFinished(Configuration configuration, Volume volume)
+      throws StorageFailure {
+    for (var bringing : allOf(configuration)) {
+      if (volume.tags().contains(bringing.tag())) {
+        var host = bringing.sourceHost(configuration);
+        var system = host.location().directory().map(Address::systemOf).orElse(host.name());
+        throw new StorageFailure.Refused(
+            "the migration that brought %s here is not finished; finish it first: lumeo migration finish %s"
+                .formatted(volume.name(), Words.quoted(system + ":" + bringing.id())));
+      }
+    }
   }
 
   /// The id of a new one. It ends with a random mark, so that nothing that an earlier migration of
@@ -112,6 +130,23 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
     return "lumeo.migration=" + id();
   }
 
+  /// The tag that the old volume gets just before the commit. It loses it before the draft is
+  /// deleted, so with this tag and without a draft the commit has happened.
+  String departureTag() {
+    return DEPARTED + id();
+  }
+
+  boolean isDeparting(Inventory here) {
+    return volumeIn(here).filter(volume -> volume.tags().contains(departureTag())).isPresent();
+  }
+
+  /// Whether the new volume has ever had its name, whatever has become of it since.
+  boolean isCommitted(Inventory here, CopyTarget there) {
+    var draft = draftName(there);
+    return madeIn(there).anyMatch(volume -> !volume.name().equals(draft))
+        || (isDeparting(here) && madeIn(there).findAny().isEmpty());
+  }
+
   /// The name under which no writer finds the old volume.
   String fencedName(Inventory here, Volume volume) {
     return marked(here, volume.pool(), source().name().text() + "-moved-");
@@ -130,15 +165,21 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
     return marked(there.inventory(), there.pool().uuid(), settings.name() + "-new-");
   }
 
-  /// The new volume, once it may be used.
+  /// The new volume, once it may be used and unless another migration has taken it away.
   Optional<Volume> arrivedIn(CopyTarget there) {
+    return madeIn(there)
+        .filter(volume -> !volume.name().equals(draftName(there)))
+        .filter(volume -> volume.tags().stream().noneMatch(tag -> tag.startsWith(DEPARTED)))
+        .findFirst();
+  }
+
+  /// The draft or the new volume.
+  private Stream<Volume> madeIn(CopyTarget there) {
     return there.inventory().volumes().stream()
         .filter(volume ->
             volume.tags().contains(tag())
                 && !volume.isSnapshot()
-                && !OwnTags.isInTrash(volume.tags())
-                && !volume.name().equals(draftName(there)))
-        .findFirst();
+                && !OwnTags.isInTrash(volume.tags()));
   }
 
   /// A valid name that ends with the mark.

@@ -45,11 +45,13 @@ public record MigrationRun(
 
   /// Refuses what would keep the migration from ending. Nothing is changed.
   public void check() throws StorageFailure, IOException {
+    check(here(), there());
+  }
+
+  void check(Inventory here, CopyTarget there) throws StorageFailure, IOException {
     CopyRun.checkWithinReach(context.host());
     CopyRun.checkWithinReach(target);
-    var here = here();
     var volume = volume(here);
-    var there = there();
     if (volume.kind() != Volume.Kind.THIN) {
       throw new StorageFailure.Unsupported(
           "%s is not thin, so nobody can tell which of its blocks have changed; copy its files"
@@ -86,7 +88,10 @@ public record MigrationRun(
 
   /// Takes a snapshot, as a run of the policy does.
   public Volume snapshot() throws StorageFailure {
-    var here = here();
+    return snapshot(here());
+  }
+
+  Volume snapshot(Inventory here) throws StorageFailure {
     var volume = volume(here);
     var run = new RunKey(migration.id(), context.now().truncatedTo(ChronoUnit.SECONDS));
     var tags = SnapshotTags.of(run, volume.uuid(), new TreeSet<>());
@@ -99,25 +104,30 @@ public record MigrationRun(
   /// @return the last copy, with all the bytes that were carried
   public Copied catchUp(Progress progress) throws StorageFailure, IOException {
     long resumed = 0;
-    var begun = CopyBacklog.begun(there());
-    for (var snapshot : begun.isEmpty() ? List.<Volume>of() : snapshots(here())) {
+    var here = here();
+    var there = there();
+    var begun = CopyBacklog.begun(there);
+    for (var snapshot : snapshots(here)) {
       if (begun.contains(snapshot.uuid())) {
-        resumed += carry(snapshot, progress).carriedBytes();
+        resumed += carry(snapshot, here, there, progress).carriedBytes();
+        here = here();
+        there = there();
       }
     }
-    var last = carry(snapshot(), progress);
+    var last = carry(snapshot(here), here, there, progress);
     return new Copied(
         last.volume(), last.name(), resumed + last.carriedBytes(), last.base(), last.unchanged());
   }
 
-  private Copied carry(Volume snapshot, Progress progress) throws StorageFailure, IOException {
-    var there = there();
+  /// The two looks only give names; the copier takes its own.
+  private Copied carry(Volume snapshot, Inventory here, CopyTarget there, Progress progress)
+      throws StorageFailure, IOException {
     var id = migration.copies().id();
     var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
     var job =
         CopyRun.Job.of(
             context.host(),
-            here(),
+            here,
             snapshot,
             there,
             there.freeName(context.name(), snapshot.name()),
@@ -134,30 +144,33 @@ public record MigrationRun(
     return recorded(
         "migration.cancel",
         () -> {
-          settle(context.host());
-          var here = here();
+          var here = settle(context.host());
           var fenced = migration.volumeIn(here).filter(one -> migration.isFenced(here, one));
           CopyTarget there;
           try {
-            settle(target);
-            there = there();
+            there = settleTarget();
           } catch (StorageFailure failure) {
             return cancelWithoutTarget(fenced, failure);
           }
-          var arrived = migration.arrivedIn(there);
           var left = new ArrayList<String>();
-          if (arrived.isPresent()) {
-            activate(arrived.get());
+          if (migration.isCommitted(here, there)) {
+            var arrived = migration.arrivedIn(there);
+            if (arrived.isPresent()) {
+              activate(arrived.get());
+            }
             left.add(
-                "it has moved to %s on %s"
-                    .formatted(there.nameOf(arrived.get().name()), target.name()));
+                arrived
+                    .map(one ->
+                        "it has moved to %s on %s"
+                            .formatted(there.nameOf(one.name()), target.name()))
+                    .orElseGet(this::goneSince));
             fenced.ifPresent(
                 old -> left.add("%s stays on %s".formatted(here.nameOf(old), context.name())));
           } else {
             unfence();
             left.addAll(deleteDrafts());
           }
-          left.addAll(deleteSnapshotsAndCopies());
+          left.addAll(deleteSnapshotsAndCopies(there()));
           return left;
         });
   }
@@ -178,6 +191,11 @@ public record MigrationRun(
   }
 
   // --- steps that a cutover shares
+
+  String goneSince() {
+    return "%s has moved to %s, and that volume was moved or deleted since"
+        .formatted(migration.source().name(), migration.destination());
+  }
 
   Inventory here() throws StorageFailure {
     return context.system().outline();
@@ -248,9 +266,12 @@ public record MigrationRun(
 
   /// Ends the plans of a killed finish. An agent would do so later, and fence a volume that is in
   /// use again, or give a stale draft its name.
-  void settle(HostSetup host) throws StorageFailure {
-    for (var half : host.system().unfinished()) {
-      var inventory = host.system().outline();
+  ///
+  /// @return the host afterwards
+  Inventory settle(HostSetup host) throws StorageFailure {
+    var seen = host.system().outline();
+    for (var half : host.system().unfinished(seen)) {
+      var inventory = seen;
       Predicate<String> isOwn =
           uuid ->
               uuid.equals(migration.settings().volume())
@@ -264,17 +285,41 @@ public record MigrationRun(
             case Change.Activate activate -> isOwn.test(activate.volume());
             case Change.CreateSnapshot snapshot -> isOwn.test(snapshot.volume());
             case Change.CreateClone clone -> clone.tags().contains(migration.tag());
+            case Change.SetTags tags ->
+                tags.add().contains(migration.departureTag())
+                    || tags.remove().contains(migration.departureTag());
             default -> false;
           };
       if (isOfFinish) {
         changes.finish(host.system(), author, half, Progress.none());
+        seen = host.system().outline();
       }
+    }
+    return seen;
+  }
+
+  CopyTarget settleTarget() throws StorageFailure {
+    return CopyTarget.in(target, settle(target), migration.copies().pool());
+  }
+
+  /// Gives the old volume the [tag][Migration#departureTag] that precedes the commit.
+  void markDeparture() throws StorageFailure {
+    var tag = new TreeSet<>(List.of(migration.departureTag()));
+    apply(context.host(), new Change.SetTags(migration.settings().volume(), tag, new TreeSet<>()));
+  }
+
+  private void unmarkDeparture(Inventory here) throws StorageFailure {
+    if (migration.isDeparting(here)) {
+      var tag = new TreeSet<>(List.of(migration.departureTag()));
+      apply(
+          context.host(), new Change.SetTags(migration.settings().volume(), new TreeSet<>(), tag));
     }
   }
 
   /// The name comes last, so that an interruption leaves it fenced.
   void unfence() throws StorageFailure {
     var here = here();
+    unmarkDeparture(here);
     var fenced = migration.volumeIn(here).filter(one -> migration.isFenced(here, one));
     if (fenced.isPresent()) {
       var uuid = fenced.get().uuid();
@@ -287,20 +332,24 @@ public record MigrationRun(
   ///
   /// @return what stays, in sentences
   List<String> deleteDrafts() throws StorageFailure {
+    var here = here();
+    unmarkDeparture(here);
     var there = there();
     var draft = migration.draftName(there);
     Predicate<Volume> isOwn = one -> one.tags().contains(migration.tag());
     var left = new ArrayList<>(delete(target, there.inventory(), isOwn.and(Volume::isSnapshot)));
     left.addAll(delete(target, there.inventory(), isOwn.and(one -> one.name().equals(draft))));
-    left.addAll(delete(context.host(), isOwn.and(Volume::isSnapshot)));
+    left.addAll(delete(context.host(), here, isOwn.and(Volume::isSnapshot)));
     return left;
   }
 
   /// Deletes what the policy has made on both sides.
   ///
   /// @return what stays, in sentences
-  List<String> deleteSnapshotsAndCopies() throws StorageFailure {
-    var left = new ArrayList<>(delete(target, one -> isOf(migration.copies().id(), one)));
+  List<String> deleteSnapshotsAndCopies(CopyTarget there) throws StorageFailure {
+    var left =
+        new ArrayList<>(
+            delete(target, there.inventory(), one -> isOf(migration.copies().id(), one)));
     left.addAll(delete(context.host(), one -> isOf(migration.id(), one)));
     return left;
   }

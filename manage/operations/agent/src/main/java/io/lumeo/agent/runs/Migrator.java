@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -118,6 +119,7 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
       throws StorageFailure, IOException, InterruptedException {
     var editor = site.editor();
     var moving = names.volume(volume);
+    Migration.checkArrivalFinished(editor.configuration(), moving);
     var id = Migration.newId(moving.name(), random);
     var unlisted = target.address().map(_ -> Migration.ownHost(id, target.host()));
     var host = site.open(editor.configuration(), unlisted.orElse(target.host()));
@@ -179,7 +181,7 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
     run(
         sides,
         run -> {
-          new Cutover(run, progress).rehearse(mayBeInUse);
+          new Cutover(run, progress, _ -> {}).rehearse(mayBeInUse);
           return sides;
         });
   }
@@ -189,11 +191,18 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
   /// @throws StorageFailure.Partial with the new address, if only the removal failed
   public MovedVolume finish(Sides sides, Optional<Hook> stop, Duration patience)
       throws StorageFailure, IOException, InterruptedException {
+    return finish(sides, stop, patience, _ -> {});
+  }
+
+  /// The same, and `stages` hears of each as it begins.
+  public MovedVolume finish(
+      Sides sides, Optional<Hook> stop, Duration patience, Consumer<Cutover.Stage> stages)
+      throws StorageFailure, IOException, InterruptedException {
     try (var locks = lock(sides, MigrationLocks.all(sides.migration()))) {
       checkRemovable(sides.migration());
       var moved =
           MovedVolume.of(
-              sides, run(sides, run -> new Cutover(run, progress).finish(stop, patience)));
+              sides, run(sides, run -> new Cutover(run, progress, stages).finish(stop, patience)));
       try {
         remove(sides.migration(), locks);
       } catch (StorageFailure | IOException failure) {

@@ -3,8 +3,8 @@ package io.lumeo.agent.runs;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Capability;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,15 +32,16 @@ public record MovedVolume(
     long carriedBytes,
     List<String> notes) {
 
-  static MovedVolume of(Migrator.Sides sides, Cutover.Finished finished) throws StorageFailure {
+  static MovedVolume of(Migrator.Sides sides, Cutover.Finished finished) {
     var migration = sides.migration();
-    var here = names(sides.source(), sides.source().name());
+    var here = names(sides.source(), finished.here(), sides.source().name());
     var notes = new ArrayList<>(finished.left());
     finished.unselecting().stream()
         .map("policy '%s' took snapshots of the old volume and takes none of the new"::formatted)
         .forEach(notes::add);
     return new MovedVolume(
-        address(names(sides.target(), migration.targetSystem()), finished.volume()),
+        address(
+            names(sides.target(), finished.there(), migration.targetSystem()), finished.volume()),
         migration.settings().host().isPresent() ? null : sides.target().name(),
         finished.volume().uuid(),
         finished.volume().attributes().address(),
@@ -53,9 +54,9 @@ public record MovedVolume(
   }
 
   /// A host's folder, if it has one, is understood in any configuration.
-  private static NameResolver names(HostSetup host, String name) throws StorageFailure {
+  private static NameResolver names(HostSetup host, Inventory seen, String name) {
     var system = host.settings().location().directory().map(Address::systemOf).orElse(name);
-    return new NameResolver(host.system().outline(), system);
+    return new NameResolver(seen, system);
   }
 
   private static String address(NameResolver names, Volume volume) {

@@ -16,12 +16,14 @@ import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.MemorySystem;
 import io.lumeo.testing.ScriptedCommands;
@@ -29,9 +31,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,6 +72,8 @@ class MigrationTest {
   private Event event = () -> {};
 
   private int untilEvent = -1;
+
+  private final Map<String, Integer> asked = new TreeMap<>();
 
   private interface Event {
     void happen() throws StorageFailure;
@@ -106,7 +112,30 @@ class MigrationTest {
   private StorageSystem eventful(MemorySystem memory) {
     return new ForwardingSystem(memory) {
       @Override
+      public Inventory inventory() throws StorageFailure {
+        asked.merge(name() + " inventory", 1, Integer::sum);
+        return super.inventory();
+      }
+
+      @Override
+      public Inventory outline() throws StorageFailure {
+        asked.merge(name() + " outline", 1, Integer::sum);
+        return super.outline();
+      }
+
+      @Override
+      public List<UnfinishedPlan> unfinished() throws StorageFailure {
+        return memory.unfinished(outline()); // as on Ceph
+      }
+
+      @Override
+      public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
+        return memory.unfinished(seen);
+      }
+
+      @Override
       public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+        asked.merge(name() + " change", 1, Integer::sum);
         place.time.pass(Duration.ofSeconds(1));
         if (untilEvent-- == 0) {
           event.happen();
@@ -139,7 +168,7 @@ class MigrationTest {
   }
 
   private Cutover.Finished finish() throws Exception {
-    return new Cutover(run(), Progress.none()).finish(Optional.empty(), Duration.ZERO);
+    return new Cutover(run(), Progress.none(), _ -> {}).finish(Optional.empty(), Duration.ZERO);
   }
 
   private static List<String> names(MemorySystem system) {
@@ -184,17 +213,31 @@ class MigrationTest {
     assertThatThrownBy(this::finish).hasMessageContaining("vg0/home is in use");
     assertThat(names(far)).isEmpty();
     stopExit = 3;
-    assertThatThrownBy(() -> new Cutover(run(), Progress.none()).finish(stop, Duration.ZERO))
+    assertThatThrownBy(
+            () -> new Cutover(run(), Progress.none(), _ -> {}).finish(stop, Duration.ZERO))
         .hasMessageContaining("ended with status 3");
     stopExit = 0;
     near.overwrite(home, new Extent(2 * MIB, 4 * MIB));
-    var finished = new Cutover(run(), Progress.none()).finish(stop, Duration.ZERO);
+    var finished = new Cutover(run(), Progress.none(), _ -> {}).finish(stop, Duration.ZERO);
 
     assertMoved(finished);
     assertThat(finished.carriedBytes()).isEqualTo(MIB);
     assertThat(place.results("migration.finish"))
         .endsWith(AuditResult.DONE)
         .contains(AuditResult.FAILED);
+  }
+
+  /// The writer waits for all of it, and on Ceph each is several processes.
+  @Test
+  void aFinishAsksLittleOfEitherSystem() throws Exception {
+    var _ = run().catchUp(Progress.none());
+    asked.clear();
+
+    assertMoved(finish());
+
+    assertThat(asked)
+        .isEqualTo(
+            Map.of("host outline", 10, "host change", 12, "far outline", 8, "far change", 8));
   }
 
   @Test
@@ -207,11 +250,56 @@ class MigrationTest {
   }
 
   @Test
+  void afterTheCommitNothingIsCarriedAgainWhateverBecameOfTheNewVolume() throws Exception {
+    int tried = 0;
+    for (int change = 0; isKilledAt(change); change++) {
+      var arrived = far.contents().volume("vg1/home").map(Volume::uuid);
+      if (arrived.isEmpty()) {
+        continue;
+      }
+      var movedOn = new TreeSet<>(List.of("lumeo.departed=move-home-def456"));
+      var fates =
+          List.of(
+              new Change.SetTags(arrived.get(), movedOn, new TreeSet<>()),
+              new Change.Trash(arrived.get(), Duration.ZERO),
+              new Change.Purge(arrived.get()));
+      for (var fate : fates) {
+        far.apply(far.plan(fate), Progress.none());
+        var before = List.of(near.applied(), far.applied());
+
+        assertThatThrownBy(this::finish).hasMessageContaining("is not carried again");
+
+        assertThat(List.of(near.applied(), far.applied())).isEqualTo(before);
+      }
+      assertThat(run().cancel()).first().asString().endsWith("moved or deleted since");
+      assertThat(names(near)).containsExactlyInAnyOrder("home-moved-abc123", "home-last-abc123");
+      tried++;
+    }
+    assertThat(tried).isGreaterThan(3);
+  }
+
+  @Test
+  void aFinishThatIsKilledTwiceDoesNotTakeItsDeletedDraftForACommit() throws Exception {
+    int commit = 0;
+    while (isKilledAt(commit + 1) && !names(far).contains("home")) {
+      commit++;
+    }
+    for (int again = 0; again < 6; again++) {
+      assertThat(isKilledAt(commit)).isTrue();
+      assertThat(migration().isDeparting(near.contents())).isTrue();
+      untilEvent = again;
+      assertThatThrownBy(this::finish).isInstanceOf(Killed.class);
+
+      assertMoved(finish());
+    }
+  }
+
+  @Test
   void aFinishThatIsRunAgainDoesNotStopTheWriterAgain() throws Exception {
     assertThat(isKilledAt(2)).isTrue();
     var stop = Optional.of(new Hook(List.of("/bin/stop"), Duration.ofMinutes(1)));
 
-    assertMoved(new Cutover(run(), Progress.none()).finish(stop, Duration.ZERO));
+    assertMoved(new Cutover(run(), Progress.none(), _ -> {}).finish(stop, Duration.ZERO));
     assertThat(stops).isZero();
   }
 
@@ -277,11 +365,10 @@ class MigrationTest {
         assertMoved(finish());
         beforeCommit++;
       } else {
-        assertThat(thrown.get()).hasMessageContaining("delete the new volume and finish again");
+        assertThat(thrown.get())
+            .hasMessageContaining("delete the new volume and move the old one anew");
         far.overwrite(moved.get().uuid(), new Extent(0, 1 << 16));
         assertThatThrownBy(this::finish).hasMessageContaining("delete neither");
-        far.apply(far.plan(new Change.Delete(moved.get().uuid())), Progress.none());
-        assertMoved(finish());
         afterCommit++;
       }
     }

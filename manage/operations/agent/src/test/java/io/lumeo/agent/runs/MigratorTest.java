@@ -173,6 +173,12 @@ class MigratorTest implements Migrator.Site {
     assertThatThrownBy(() -> migrator().finish(sides, Optional.empty(), Duration.ZERO))
         .hasMessageContainingAll("it has moved to far:vg/home", id, "finish again");
 
+    var back =
+        new Migrator.Target(
+            configuration.hosts().getFirst(), Optional.empty(), Optional.empty(), null);
+    var there = new NameResolver(far.contents());
+    assertThatThrownBy(() -> migrator().propose(there, "home", back, "@daily", new Random(2)))
+        .hasMessageEndingWith("finish it first: lumeo migration finish host:" + id);
     assertThat(sides.status().state()).isEqualTo(MigrationStatus.State.FINISHING);
     migrator().snapshot(sides);
     look();
@@ -219,7 +225,7 @@ class MigratorTest implements Migrator.Site {
     near.setOpen(home, true);
     whileWaiting =
         () -> {
-          var cutover = new Cutover(run, Progress.none());
+          var cutover = new Cutover(run, Progress.none(), _ -> {});
           assertThatThrownBy(() -> cutover.finish(Optional.empty(), Duration.ofHours(1)))
               .isInstanceOf(StorageFailure.Cancelled.class);
           ofFinish.close();
