@@ -2,7 +2,6 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Installation;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.runs.Migration;
 import io.lumeo.agent.runs.Migrator;
