@@ -90,7 +90,10 @@ class HostileInputTest {
   void serve() throws Exception {
     server = new SmallServer(folder);
     document = server.document();
-    valid = new ValidRequests(server.furnish());
+    var migration = server.beginMigration();
+    var names = server.furnish();
+    names.put("migration", migration);
+    valid = new ValidRequests(names);
   }
 
   @AfterEach
