@@ -10,10 +10,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
 
 /// The driver of `kind: ceph`: the RBD images of one cluster. Every reading of a configuration
 /// loads this class, so it refers to the rest of its package only when a system is opened.
 public final class CephDriver implements StorageDriver {
+  private static final String USUAL_CONF = "/etc/ceph/ceph.conf";
+
   /// For the [java.util.ServiceLoader].
   public CephDriver() {}
 
@@ -38,7 +42,20 @@ public final class CephDriver implements StorageDriver {
 
   @Override
   public boolean isOnThisHost() {
-    return Files.exists(Path.of("/etc/ceph/ceph.conf"));
+    return Files.exists(Path.of(USUAL_CONF));
+  }
+
+  /// Another host or file may lead to the same cluster, but only asking would tell. To show one
+  /// twice is better than to leave one unexamined.
+  @Override
+  public boolean isThatOfThisHost(Map<String, String> options) {
+    try {
+      return !options.containsKey("client")
+          && Files.isSameFile(
+              Path.of(options.getOrDefault("conf", USUAL_CONF)), Path.of(USUAL_CONF));
+    } catch (IOException | InvalidPathException _) {
+      return false; // whoever opens the system hears what is wrong with its file
+    }
   }
 
   @Override

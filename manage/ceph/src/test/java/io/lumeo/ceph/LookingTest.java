@@ -48,6 +48,16 @@ class LookingTest {
             host, Map.of(), folder, InstantSource.fixed(Instant.parse("2026-03-01T00:00:00Z")));
   }
 
+  @Test
+  void anotherHostOrFileIsNotTakenForTheClusterOfThisHost() {
+    var driver = new CephDriver();
+
+    assertThat(driver.isThatOfThisHost(Map.of("user", "lumeo", "pools", "rbd"))).isTrue();
+    assertThat(driver.isThatOfThisHost(Map.of("conf", "/etc/ceph/ceph.conf"))).isTrue();
+    assertThat(driver.isThatOfThisHost(Map.of("conf", state + "/other.conf"))).isFalse();
+    assertThat(driver.isThatOfThisHost(Map.of("client", "mon1"))).isFalse();
+  }
+
   private int processesOfALook() throws StorageFailure {
     host.ran.clear();
     ceph.symptoms();

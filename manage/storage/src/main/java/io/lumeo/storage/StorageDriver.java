@@ -23,6 +23,12 @@ public interface StorageDriver {
     return false;
   }
 
+  /// Whether these options surely lead to the system [that this host is set up for][#isOnThisHost],
+  /// which is then not shown beside it. Must cost no more than a look at a file.
+  default boolean isThatOfThisHost(Map<String, String> options) {
+    return true;
+  }
+
   /// Creates the system without contacting it.
   ///
   /// @param name what the configuration calls it

@@ -168,6 +168,23 @@ public final class ConfiguredHosts {
         : "{name: there, kind: lvm, ssh: \"%s\"}".formatted(system);
   }
 
+  /// Refuses the name of a system that is found on this host, if `hosts` do not have it.
+  ///
+  /// @param file that has `hosts`
+  void checkNotOnlyFound(String name, List<HostSettings> hosts, Path file) throws StorageException {
+    var found = hosts.contains(settings(name, hosts)) ? Optional.<HostSettings>empty() : found(name);
+    if (found.isEmpty()) {
+      return;
+    }
+    var same = hosts.stream().filter(host -> host.standsFor(found.get())).findFirst();
+    throw new StorageException.NotFound(
+        same.isPresent()
+            ? "%s is called '%2$s' in %3$s; write %2$s: in place of %1$s:"
+                .formatted(name, same.get().name(), file)
+            : "%s is found on this host, but policies act only on configured systems; add '%s' to 'hosts' in %s"
+                .formatted(name, firstEntry(name), file));
+  }
+
   /// The settings of a pool that is named by its folder and not by a configuration.
   public static HostSettings inFolder(String name, Path folder) {
     return new HostSettings(name, new LumeoPool(folder));

@@ -120,6 +120,10 @@ record PolicyEditing(OperationsSession session, EditOptions options) {
 
   /// Its host there.
   HostSettings hostOf(String system, Configuration configuration) throws IOException {
+    if (isHostName(system)) {
+      new ConfiguredHosts(session.environment())
+          .checkNotOnlyFound(system, configuration.hosts(), fileOf(system).path());
+    }
     return host(system, pool(system), configuration);
   }
 

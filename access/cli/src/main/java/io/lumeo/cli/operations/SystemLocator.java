@@ -50,7 +50,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
   }
 
   /// Everything the user has, each once, the default system first: the pool of this folder, the
-  /// configured systems, this host's LVM, and the systems found on this host of whose kind none is
+  /// configured systems, this host's LVM, and the systems found on this host that are not
   /// configured. If an option chooses a system, only that one.
   ///
   /// @param warnings is told, in one line each, of a configuration or system that is left out
@@ -79,7 +79,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
         .flatMap(SystemLocator::hostsOf)
         .forEach(hosts::add);
     for (var system : environment.connections().foundSystems()) {
-      if (hosts.stream().noneMatch(host -> areOfOneKind(host.settings(), system))) {
+      if (hosts.stream().noneMatch(host -> host.settings().standsFor(system))) {
         hosts.add(new Host(system, usual));
       }
     }

@@ -39,6 +39,16 @@ class FoundSystemTest {
     }
 
     @Override
+    public Map<String, String> options() {
+      return Map.of("room", "where it stands; this one if left out");
+    }
+
+    @Override
+    public boolean isThatOfThisHost(Map<String, String> options) {
+      return !options.containsKey("room");
+    }
+
+    @Override
     public StorageSystem open(
         String name, Map<String, String> options, Path state, InstantSource clock) {
       return new ForwardingSystem(new FakeDriver().open(name, options, state, clock)) {
@@ -96,6 +106,18 @@ class FoundSystemTest {
   }
 
   @Test
+  void anotherOfItsKindDoesNotHideIt() throws IOException {
+    configure("hosts: [{name: far, kind: rack, room: cellar}]");
+    fill();
+
+    assertThat(lumeo.ok("pool list")).contains("far:upper", "rack:upper");
+    assertThat(lumeo.run("doctor").out()).contains(FULL, "examined: local, far, rack");
+
+    configure("hosts: [{name: mine, kind: rack}]");
+    assertThat(lumeo.ok("pool list")).contains("mine:upper").doesNotContain("rack:");
+  }
+
+  @Test
   void aSystemThatDoesNotAnswerIsNoAllClearAndHidesNoOther() {
     host.inject(SimulatedHost.Trouble.UNREACHABLE, 0);
     assertThat(lumeo.run("doctor", "--nagios").out()).startsWith("LUMEO UNKNOWN");
@@ -123,6 +145,21 @@ class FoundSystemTest {
     followAdvice("me@db1:vg/data");
     lumeo.hasLvm = false;
     followAdvice("upper/books");
+  }
+
+  @Test
+  void aConfigurationThatLacksItIsToldWhatToAdd() throws IOException {
+    var add = "policy add rack:upper/books --hourly --dry-run";
+    var others = "{name: here, kind: lvm}, {name: far, kind: rack, room: cellar}";
+    configure("hosts: [%s]".formatted(others));
+    lumeo.fails(
+        3, "add '{name: rack, kind: rack}' to 'hosts' in " + folder.resolve("lumeo.yaml"), add);
+
+    configure("hosts: [%s, {name: rack, kind: rack}]".formatted(others));
+    assertThat(lumeo.ok(add)).startsWith("would add policy");
+
+    configure("hosts: [{name: mine, kind: rack}]");
+    lumeo.fails(3, "write mine: in place of rack:", add);
   }
 
   @Test

@@ -26,6 +26,13 @@ public record HostSettings(String name, Location location) {
         .toList();
   }
 
+  /// Whether it is that one of [#onThisHost], under whatever name.
+  public boolean standsFor(HostSettings found) {
+    return location instanceof Provided(var driver, var options)
+        && driver.kind().equals(found.location.kind())
+        && driver.isThatOfThisHost(options);
+  }
+
   /// What it is and how it is reached.
   ///
   /// Only the code that opens a system may tell the subtypes apart.
