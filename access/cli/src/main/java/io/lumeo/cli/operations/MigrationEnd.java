@@ -28,7 +28,7 @@ record MigrationEnd(Migrations migrations) {
     }
     var session = migrations.session();
     MovedVolume moved;
-    try (var line = session.transferLine(migrations.options().output())) {
+    try (var line = migrations.transferLine()) {
       Consumer<Cutover.Stage> say =
           stage -> {
             line.erase();

@@ -52,13 +52,21 @@ record MigrationStart(Migrations migrations) {
       if (isDry) {
         return migrations.printer().would("make a pool there, and " + what);
       }
-      migrations.session().console().warn(target + ": " + destination.makePool().what());
+      say(target + ": " + destination.makePool().what());
     }
     var migrator = migrations.migrator();
     var random = migrations.session().environment().random();
     var wanted = target(destination, name, configuration);
     var proposal = migrator.propose(names, address.path(), wanted, schedule, random);
-    return isDry ? migrations.printer().would(what) : catchUp(address, migrator.start(proposal));
+    if (isDry) {
+      return migrations.printer().would(what);
+    }
+    say("both pools are checked; adding the policy '%s'".formatted(proposal.sides().migration().id()));
+    return catchUp(address, migrator.start(proposal));
+  }
+
+  private void say(String step) {
+    migrations.session().console().warn(step);
   }
 
   private CopyDestination destination(Address address, String target, Configuration configuration)
@@ -125,6 +133,10 @@ record MigrationStart(Migrations migrations) {
   private int catchUp(Address address, Sides sides)
       throws StorageFailure, IOException, InterruptedException {
     var hasAgent = migrations.session().environment().agentOf(sides.configuration()).isPresent();
+    say(
+        hasAgent
+            ? "taking a snapshot for the agent; 'lumeo migration list' shows how far it has come"
+            : "taking a snapshot and carrying it; if you stop this, the same command goes on");
     long carried =
         migrations.watched(migrator -> {
           if (!hasAgent) {

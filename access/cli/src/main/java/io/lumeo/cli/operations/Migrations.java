@@ -82,9 +82,14 @@ record Migrations(OperationsSession session, EditOptions options, ConfigurationF
   /// Shows the progress of work, which Ctrl-C stops.
   <T> T watched(Migrator.Work<Migrator, T> work)
       throws StorageFailure, IOException, InterruptedException {
-    try (var progress = session.transferLine(options.output())) {
+    try (var progress = transferLine()) {
       return work.with(migrator(progress));
     }
+  }
+
+  /// A migration may take hours, so a log gets its progress too.
+  TransferLine transferLine() {
+    return session.transferLine(options.output(), TransferLine.Style.LOGGED);
   }
 
   Migrator migrator(Progress progress) throws IOException {

@@ -39,9 +39,14 @@ record OperationsSession(ProcessEnvironment environment, Console console, StopSi
 
   /// The progress of a transfer, which from now on Ctrl-C stops.
   TransferLine transferLine(Output output) {
+    return transferLine(output, TransferLine.Style.HIDDEN);
+  }
+
+  /// @param unwatched how it is shown without a terminal
+  TransferLine transferLine(Output output, TransferLine.Style unwatched) {
     stop.arm();
-    return new TransferLine(
-        console.err(), output.isWatched(console), stop::isAsked, environment.time());
+    var style = output.isWatched(console) ? TransferLine.Style.REDRAWN : unwatched;
+    return new TransferLine(console.err(), style, stop::isAsked, environment.time());
   }
 
   // --- buckets

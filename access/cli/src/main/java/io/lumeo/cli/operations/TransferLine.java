@@ -10,43 +10,75 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.BooleanSupplier;
 
-/// A progress line on a terminal: bytes transferred, rate and time left. It is erased at the end.
+/// A progress line: bytes transferred, rate and time left.
 final class TransferLine implements Progress, AutoCloseable {
   private static final long REDRAWN_EVERY_NANOS = Duration.ofMillis(250).toNanos();
+  private static final long LOGGED_EVERY_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /// How many points in time the rate is drawn from: some ten seconds.
+  /// How many points in time the rate is drawn from: some ten seconds on a terminal.
   private static final int POINTS = 40;
 
   private final PrintWriter out;
-  private final boolean shown;
+  private final Style style;
   private final BooleanSupplier cancelled;
   private final TimeSource time;
   private final Deque<Point> points = new ArrayDeque<>();
 
   private record Point(long nanos, long done) {}
 
-  /// @param shown whether anybody watches
+  /// How it is shown.
+  enum Style {
+    HIDDEN,
+    /// On a terminal, where it is erased at the end.
+    REDRAWN,
+    /// As a new line every minute.
+    LOGGED
+  }
+
   /// @param cancelled whether to stop
-  TransferLine(PrintWriter out, boolean shown, BooleanSupplier cancelled, TimeSource time) {
+  TransferLine(PrintWriter out, Style style, BooleanSupplier cancelled, TimeSource time) {
     this.out = out;
-    this.shown = shown;
+    this.style = style;
     this.cancelled = cancelled;
     this.time = time;
   }
 
   @Override
   public void report(String what, long done, long total) {
-    var now = time.nanos();
-    var isTooSoon = !points.isEmpty() && now - points.getLast().nanos() < REDRAWN_EVERY_NANOS;
-    if (!shown || (isTooSoon && done < total)) {
-      return;
+    switch (style) {
+      case HIDDEN -> {}
+      case REDRAWN -> redraw(what, done, total);
+      case LOGGED -> log(what, done, total);
     }
-    points.add(new Point(now, done));
+  }
+
+  private void redraw(String what, long done, long total) {
+    if (points.isEmpty() || hasPassed(REDRAWN_EVERY_NANOS) || done >= total) {
+      note(done);
+      out.print("\r\u001b[K" + Printer.oneLine(line(what, done, total)));
+      out.flush();
+    }
+  }
+
+  private void log(String what, long done, long total) {
+    if (points.isEmpty()) {
+      note(done);
+    } else if (hasPassed(LOGGED_EVERY_NANOS)) {
+      note(done);
+      out.println("lumeo: " + Printer.oneLine(line(what, done, total)));
+      out.flush();
+    }
+  }
+
+  private boolean hasPassed(long nanos) {
+    return time.nanos() - points.getLast().nanos() >= nanos;
+  }
+
+  private void note(long done) {
+    points.add(new Point(time.nanos(), done));
     if (points.size() > POINTS) {
       points.removeFirst();
     }
-    out.print("\r\u001b[K" + Printer.oneLine(line(what, done, total)));
-    out.flush();
   }
 
   private String line(String what, long done, long total) {
@@ -88,10 +120,10 @@ final class TransferLine implements Progress, AutoCloseable {
 
   /// Makes room for other output. The next report begins a new line.
   void erase() {
-    if (!points.isEmpty()) {
-      points.clear();
+    if (style == Style.REDRAWN && !points.isEmpty()) {
       out.print("\r\u001b[K");
       out.flush();
     }
+    points.clear();
   }
 }

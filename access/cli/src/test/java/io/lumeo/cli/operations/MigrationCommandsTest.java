@@ -81,7 +81,7 @@ class MigrationCommandsTest {
   }
 
   /// Returns the output of a command that says its steps on standard error.
-  private String finish(String line) {
+  private String stepwise(String line) {
     var result = lumeo.run(line.split(" "));
     assertThat(result.exitCode()).as(result.err()).isZero();
     return result.out();
@@ -119,12 +119,12 @@ class MigrationCommandsTest {
   void aVolumeMovesAndComesBackWithOnlyTheDifference() throws IOException {
     write("old", 0, 1);
     write("old", 1, 2);
-    assertThat(lumeo.ok("migration start old:photos new"))
+    assertThat(stepwise("migration start old:photos new"))
         .contains("2 MiB carried", "no agent runs", "lumeo migration finish old:photos");
     assertThat(lumeo.ok("migration list")).containsPattern("new:photos +copying +2.* 0 B");
     write("old", 2, 3);
 
-    assertThat(finish("migration finish old:photos"))
+    assertThat(stepwise("migration finish old:photos"))
         .contains("is now %s/new:photos; 1 MiB carried".formatted(folder))
         .contains("policy 'daily' took snapshots of the old volume");
     assertThat(content("new")).containsExactly(1, 2, 3, 0);
@@ -133,9 +133,9 @@ class MigrationCommandsTest {
     assertThat(lumeo.ok("audit list --verb migration.finish")).contains("done");
 
     write("new", 0, 4);
-    assertThat(lumeo.ok("migration start new:photos " + folder.resolve("old")))
+    assertThat(stepwise("migration start new:photos " + folder.resolve("old")))
         .contains("1 MiB carried");
-    var back = finish("migration finish new:photos");
+    var back = stepwise("migration finish new:photos");
     assertThat(content("old")).containsExactly(4, 2, 3, 0);
     back.lines()
         .filter(line -> line.startsWith("  lumeo "))
@@ -144,28 +144,36 @@ class MigrationCommandsTest {
   }
 
   @Test
+  void aStartSaysItsStepsWithoutATerminalToo() {
+    var started = lumeo.run("migration", "start", "old:photos", "new", "--output", "json");
+
+    assertThat(started.err()).containsSubsequence("adding the policy 'move-", "and carrying it");
+    assertThat(started.out()).startsWith("{");
+  }
+
+  @Test
   void aVolumeMovesBetweenFoldersThatNoConfigurationNames() throws IOException {
     Files.delete(folder.resolve("lumeo.yaml"));
     write("old", 0, 1);
     var start = "migration start %1$s/old:photos %1$s/new".formatted(folder);
-    assertThat(lumeo.ok(start)).contains("moves to %s/new:photos: 1 MiB".formatted(folder));
+    assertThat(stepwise(start)).contains("moves to %s/new:photos: 1 MiB".formatted(folder));
     assertThat(lumeo.ok("snapshot list %s/new: --output json".formatted(folder)))
         .as("what keeps an agent of the target from taking the copies for its own")
         .contains(OwnTags.installation(""));
     write("old", 1, 2);
-    assertThat(lumeo.ok(start)).contains("1 MiB carried");
+    assertThat(stepwise(start)).contains("1 MiB carried");
 
-    assertThat(finish("migration finish %s/old:photos".formatted(folder)))
+    assertThat(stepwise("migration finish %s/old:photos".formatted(folder)))
         .contains("is now %s/new:photos".formatted(folder));
     assertThat(content("new")).containsExactly(1, 2, 0, 0);
-    assertThat(lumeo.ok("migration start %1$s/new:photos %1$s/old".formatted(folder)))
+    assertThat(stepwise("migration start %1$s/new:photos %1$s/old".formatted(folder)))
         .contains("0 B carried");
   }
 
   @Test
   void aVolumeDoesNotMoveBackBeforeItsArrivalIsFinished() throws IOException {
     Files.delete(folder.resolve("lumeo.yaml"));
-    lumeo.ok("migration start %1$s/old:photos %1$s/new".formatted(folder));
+    stepwise("migration start %1$s/old:photos %1$s/new".formatted(folder));
     Path policies;
     try (var files = Files.walk(folder.resolve("old"))) {
       policies = files.filter(file -> file.endsWith("policies.yaml")).findFirst().orElseThrow();
@@ -179,14 +187,14 @@ class MigrationCommandsTest {
     var refusal = lumeo.run("migration", "start", folder + "/new:photos", folder + "/old").err();
 
     assertThat(refusal).contains("is not finished");
-    finish(refusal.replaceAll("(?s).*first: lumeo ", "").strip());
-    lumeo.ok("migration start %1$s/new:photos %1$s/old".formatted(folder));
+    stepwise(refusal.replaceAll("(?s).*first: lumeo ", "").strip());
+    stepwise("migration start %1$s/new:photos %1$s/old".formatted(folder));
   }
 
   @Test
   void aHostThatOnlySshKnowsDoesNotJoinTheConfiguration() throws IOException {
     host.pool("second", 100);
-    lumeo.ok("migration start here:mail root@far.example:vg/second --as post");
+    stepwise("migration start here:mail root@far.example:vg/second --as post");
 
     assertThat(lumeo.ok("migration list")).contains("root@far.example:vg/second/post");
     assertThat(new ConfigurationFile(folder.resolve("lumeo.yaml")).read().hosts()).hasSize(3);
@@ -211,7 +219,7 @@ class MigrationCommandsTest {
 
   @Test
   void cancellingAsksAndLeavesOnlyTheVolume() {
-    lumeo.ok("migration start old:photos new");
+    stepwise("migration start old:photos new");
     lumeo.fails(4, "moves to new:photos already", "migration start old:photos here");
     assertThat(lumeo.ok("migration finish old:photos --dry-run")).startsWith("would");
     var id = lumeo.ok("migration list").replaceAll("(?s).*(move-\\S+).*", "$1");
@@ -229,7 +237,7 @@ class MigrationCommandsTest {
   @Test
   void onLvmAMountedVolumeIsStoppedFirstAndAKilledFinishIsRunAgain() {
     host.pool("second", 100);
-    lumeo.ok("migration start here:mail here:vg/second");
+    stepwise("migration start here:mail here:vg/second");
     var began = lumeo.now;
     assertThat(lumeo.run("migration", "finish", "here:mail", "--wait", "5s").err())
         .contains("vg/mail is mounted at /mail");
@@ -244,7 +252,7 @@ class MigrationCommandsTest {
     host.beforeEachChange(_ -> {});
     assertThat(lumeo.ok("migration list")).contains("finishing");
 
-    assertThat(finish("migration finish here:mail"))
+    assertThat(stepwise("migration finish here:mail"))
         .contains("is now here:vg/mail, at /dev/vg/mail", "delete it with the tool that did");
     assertThat(lumeo.ok("plan list --host here")).doesNotContain("rename");
   }

@@ -20,9 +20,12 @@ class TransferLineTest {
 
   @BeforeEach
   void begin() {
-    line =
-        new TransferLine(
-            new PrintWriter(out), true, () -> lumeo.stopped, lumeo.surroundings().time());
+    line = line(TransferLine.Style.REDRAWN);
+  }
+
+  private TransferLine line(TransferLine.Style style) {
+    return new TransferLine(
+        new PrintWriter(out), style, () -> lumeo.stopped, lumeo.surroundings().time());
   }
 
   /// What the line says now.
@@ -51,6 +54,21 @@ class TransferLineTest {
     assertThat(shown()).contains("(100 %)").endsWith(" 0 s left");
     line.close();
     assertThat(shown()).isEmpty();
+  }
+
+  @Test
+  void aLogGetsAPlainLineEveryMinute() {
+    try (var logged = line(TransferLine.Style.LOGGED)) {
+      for (int second = 0; second <= 150; second++) {
+        logged.report("copy", second * MIB, 150 * MIB);
+        pass(Duration.ofSeconds(1));
+      }
+    }
+
+    assertThat(out.toString().lines())
+        .containsExactly(
+            "lumeo: copy: 60 MiB of 150 MiB (40 %), 1 MiB/s, 1 min 30 s left",
+            "lumeo: copy: 120 MiB of 150 MiB (80 %), 1 MiB/s, 30 s left");
   }
 
   @Test
