@@ -98,6 +98,7 @@ final class UpCommand implements Callable<Integer> {
     if (directory.equals(UNNAMED)) {
       directory = PoolLocation.defaultDirectory(environment.variables());
     }
+    PoolLocation.refuseCluster(directory);
     try (var log = verbose ? null : LogFile.begin(directory);
         var server = Server.start(options(), this::openOperations);
         var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {

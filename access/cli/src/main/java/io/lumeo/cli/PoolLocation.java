@@ -84,6 +84,15 @@ public class PoolLocation {
     return Files.exists(folder.resolve("admin/masters")) && !holdsPool(folder);
   }
 
+  /// Refuses [a cluster's folder][#holdsCluster]. A pool made there would hide the cluster.
+  public static void refuseCluster(Path folder) throws StorageException {
+    if (holdsCluster(folder)) {
+      throw new StorageException.InvalidArgument(
+          "%1$s is the folder of a cluster, and this command is for a pool in a folder of its own; name such a folder, or see 'lumeo cluster status --dir %1$s'"
+              .formatted(folder.toAbsolutePath().normalize()));
+    }
+  }
+
   /// Whether the pool is in a directory, where a server can be found.
   public boolean isDirectory() {
     return !twoFiles.areGiven();
@@ -94,6 +103,15 @@ public class PoolLocation {
       directory = defaultDirectory(variables);
     }
     return directory;
+  }
+
+  /// Refuses a cluster where a pool must be there already: in the directory, or in the working
+  /// folder if that lacks the default directory.
+  public void refuseCluster() throws IOException {
+    if (isDirectory()) {
+      boolean isLacking = directory().equals(Path.of(DEFAULT_DIRECTORY)) && Files.notExists(directory());
+      refuseCluster(isLacking ? Path.of(".") : directory());
+    }
   }
 
   /// Takes a folder as if it stood behind `--dir`.

@@ -72,7 +72,7 @@ record CopyDestination(String system, Optional<String> pool) {
   /// @throws StorageException if none may be made there
   boolean needsPool() throws StorageException {
     var folder = Address.folderOf(system).orElse(null);
-    if (folder == null || PoolLocation.holdsPool(folder)) {
+    if (folder == null || PoolLocation.holdsPool(folder) || PoolLocation.holdsCluster(folder)) {
       return false;
     }
     var parent = folder.toAbsolutePath().normalize().getParent();

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import io.lumeo.cli.PoolLocation;
 
 /// `lumeo pool create`: makes the files of a pool.
 
@@ -32,6 +33,9 @@ final class PoolCreate implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
+    if (change.isDirectory()) {
+      PoolLocation.refuseCluster(change.directory());
+    }
     var files = change.files();
     var format = options.format(files);
     var plan = new NewPool(files, format);

@@ -30,8 +30,10 @@ record PoolSession(PoolAudit audit, Console console, Variables variables) {
     }
   }
 
-  /// Names the pool's server; the lock's error would only say that there is one.
+  /// Names the pool's server; the lock's error would only say that there is one. A cluster's folder
+  /// is refused too.
   static void refuseServed(PoolLocation location, String verb) throws IOException {
+    location.refuseCluster();
     if (!location.isDirectory()) {
       return;
     }

@@ -27,6 +27,7 @@ final class PoolStatus implements Callable<Integer> {
 
   @Override
   public Integer call() throws StorageFailure, IOException {
+    options.refuseCluster();
     var status = status();
     session.printer(options).done(status.statusLine(), status);
     return ExitCode.OK.code();
