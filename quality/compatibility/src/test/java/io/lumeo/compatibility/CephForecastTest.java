@@ -42,6 +42,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import io.lumeo.agent.watch.UsageForecast;
 
 /// The forecast and the report of a pool of Ceph, by the recorded answers of a real one.
 @Tag("ceph")
@@ -70,6 +71,7 @@ class CephForecastTest {
     var setup = new HostSetup(configuration.hosts().getFirst(), system, host);
     var seen = new PollResult.Seen(setup, NOW, system.inventory(), system.usage(), Duration.ZERO);
     var pool = seen.inventory().pool("example").orElseThrow();
+    var tenant = seen.inventory().pool("example/tenant").orElseThrow();
     var log = new AuditLocation(state.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
 
     try (var database = Database.open(state.resolve("state.db"));
@@ -87,7 +89,7 @@ class CephForecastTest {
               time,
               () -> configuration);
       Watch.open(agent, "test").close(); // leaves the state of an agent that has run
-      grow(Samples.open(database), pool);
+      grow(Samples.open(database), pool, tenant);
       var monitoring = new OnDemandMonitoring(configuration, database, List.of(seen));
 
       var dates = monitoring.forecast("big", NOW).orElseThrow().datesOf(pool.uuid());
@@ -95,18 +97,24 @@ class CephForecastTest {
           .isBetween(Duration.ofDays(12), Duration.ofDays(16));
       var report = monitoring.report(configuration.reports().getFirst(), Duration.ofDays(7), NOW);
       assertThat(MarkdownReport.of(report))
-          .contains("example may be full", "example/tenant", "golden");
+          .contains("example may be full", "example/tenant", "golden")
+          .doesNotContain("tenant may be full");
+      assertThat(monitoring.fillings(monitoring.forecast("big", NOW).orElseThrow()))
+          .as("a namespace fills with its pool")
+          .extracting(UsageForecast::uuid)
+          .containsExactly(tenant.traits().dataPool());
     }
   }
 
   /// In two weeks to half of its quota.
-  private static void grow(Samples samples, Pool pool) {
+  private static void grow(Samples samples, Pool pool, Pool namespace) {
+    var repeated = new SeriesKey("big", namespace.uuid(), Measure.DATA_USED);
     var key = new SeriesKey("big", pool.uuid(), Measure.DATA_USED);
     double perHour = pool.data().sizeBytes() / 2.0 / HOURS;
     samples.addAll(
         IntStream.rangeClosed(0, HOURS)
             .mapToObj(hour ->
-                new Poll(NOW.minus(Duration.ofHours(HOURS - hour)), Map.of(key, hour * perHour)))
+                new Poll(NOW.minus(Duration.ofHours(HOURS - hour)), Map.of(key, hour * perHour, repeated, hour * perHour)))
             .toList());
     samples.flush();
     samples.rollUp(NOW);

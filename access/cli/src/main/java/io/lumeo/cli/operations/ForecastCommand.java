@@ -184,7 +184,9 @@ final class ForecastCommand implements Callable<Integer> {
   private static String uuid(NameResolver names, Address address)
       throws StorageFailure, IOException {
     if (names.isPool(address.path())) {
-      return names.pool(address.path()).uuid();
+      var pool = names.pool(address.path());
+      var filled = pool.traits().dataPool();
+      return pool.repeatsAnother() && filled != null ? filled : pool.uuid();
     }
     if (names.isVolumeOrSnapshot(address.path())) {
       return names.volumeOrSnapshot(address.path()).uuid();

@@ -24,12 +24,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /// The capacity forecast of one host. A value.
 ///
 /// @param host its name
 /// @param at when the forecast was made
-/// @param dates when things are full, those first that matter first
+/// @param dates when things are full, those first that matter first; none for a pool that
+///   [repeats another][Pool#repeatsAnother]
 /// @param outlooks of what is used, by series
 /// @param promises the over-provisioning of thin pools, by uuid
 /// @param spaces what thin snapshots hold alone, by uuid, as far as it was read
@@ -119,12 +121,16 @@ public record HostForecast(
       Map<String, OverProvisioning> promises,
       Set<String> extended) {
     var resources = new ArrayList<Resource>();
-
+    var repeating =
+        inventory.pools().stream()
+            .filter(Pool::repeatsAnother)
+            .map(Pool::uuid)
+            .collect(Collectors.toSet());
     for (var capacity : Capacity.of(inventory)) {
       var uuid = capacity.series().uuid();
       var used = Objects.requireNonNull(outlooks.get(capacity.series()));
       var size = capacity.usage().sizeBytes();
-      if (size > 0) {
+      if (size > 0 && !repeating.contains(uuid)) {
         resources.add(
             new Resource(uuid, capacity.what(), used, (double) size, extended.contains(uuid)));
       }

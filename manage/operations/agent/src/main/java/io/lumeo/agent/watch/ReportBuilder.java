@@ -271,6 +271,9 @@ final class ReportBuilder {
     }
     var outlook = holds(Content.FORECASTS) ? outlooks.get(inventory.system()) : null;
     for (var pool : inventory.pools()) {
+      if (pool.repeatsAnother()) {
+        continue;
+      }
       var key = new SeriesKey(inventory.system(), pool.uuid(), Measure.DATA_USED);
       GrowthReport.of(pool, sources.samples().history(key, now.minus(HISTORY), now), outlook)
           .ifPresent(growth -> growths.put(pool.uuid(), growth));
