@@ -225,6 +225,29 @@ class ThirdSystemTest {
     assertThat(api.list("/audit?verb=hook.stop")).isEmpty();
   }
 
+  @Test
+  void restRehearsesEachStepOfAMigration() throws Exception {
+    serve("");
+    var wanted = "{\"system\": \"rack\", \"volume\": \"books\", \"to\": \"rack\", \"pool\": \"%s\"}";
+    var start = "/migrations?dryRun=true";
+    api.refused(422, "in that pool already", "POST", start, wanted.formatted("upper"));
+    assertThat(api.ask("POST", start, wanted.formatted("lower"))).containsEntry("result", "would");
+    assertThat(api.list("/policies")).isEmpty();
+    assertThat(rack().contents().volumes()).hasSize(1);
+
+    var path = "/migrations/" + api.ask("POST", "/migrations", wanted.formatted("lower")).get("id");
+    rack().setOpen(books(), true);
+    api.refused(409, "is in use", "POST", path + "/finish?dryRun=true", "");
+    for (var step : List.of("/finish?dryRun=true&waitSeconds=3600", "/cancel?dryRun=true")) {
+      assertThat(api.ask("POST", path + step, ""))
+          .containsEntry("result", "would")
+          .containsEntry("reason", "books moves to rack");
+    }
+
+    assertThat(api.list("/policies")).singleElement(MAP).containsEntry("enabled", true);
+    assertThat(api.list("/audit?verb=migration.finish,migration.cancel")).isEmpty();
+  }
+
   /// Returns the path of a task that waits for the writer.
   private String finishInTheBackground(String migration) throws Exception {
     var finish = migration + "/finish?waitSeconds=3600";

@@ -95,6 +95,9 @@ final class OpenApi {
     }
     var responses = new LinkedHashMap<String, Object>();
     responses.put(Integer.toString(route.status), response("done", route.gives));
+    if (route.rehearsal != null) {
+      responses.put("200", withDryRun(route, route.rehearsal));
+    }
     var problem = Map.of(Problem.MEDIA_TYPE, Map.of("schema", schema(Problem.class)));
     responses.put("default", Map.of("description", "it failed", "content", problem));
     operation.put("responses", responses);
@@ -119,6 +122,14 @@ final class OpenApi {
     return shape instanceof Shape.Nothing
         ? Map.of("description", description)
         : Map.of("description", description, "content", content(shape));
+  }
+
+  private Map<String, Object> withDryRun(Route route, Class<?> rehearsal) {
+    if (route.status == 200 && route.gives instanceof Shape.One(var done)) {
+      var either = Map.of("oneOf", List.of(schema(done), schema(rehearsal)));
+      return Map.of("description", "done, or what a dry run would do", "content", json(either));
+    }
+    return response("what a dry run would do", Shape.one(rehearsal));
   }
 
   private Map<String, Object> content(Shape shape) {

@@ -58,6 +58,9 @@ public final class Route {
   Shape gives = new Shape.Nothing();
   int status = 204;
 
+  /// The body of the response to a dry run, if that is another record.
+  @Nullable Class<?> rehearsal;
+
   /// After this the caller is answered; only a change that has begun goes on.
   Duration deadline;
 
@@ -166,6 +169,12 @@ public final class Route {
     gives = body;
     status = 201;
     return this;
+  }
+
+  /// Takes [#DRY_RUN], and answers that with status 200 and this record in place of its own.
+  public Route rehearsedAs(Class<?> body) {
+    rehearsal = body;
+    return asking(DRY_RUN, "boolean");
   }
 
   /// Runs the handler. A failure of storage becomes the same problem on every route and system.

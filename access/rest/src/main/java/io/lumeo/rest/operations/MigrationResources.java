@@ -106,13 +106,16 @@ final class MigrationResources implements ResourceGroup {
         Route.of("POST", MIGRATIONS, "begins to move a volume", this::start)
             .needs(Role.ADMINISTRATOR)
             .taking(Shape.one(MigrationRequest.class))
-            .making(status),
+            .making(status)
+            .rehearsedAs(RunView.class),
         Route.of("POST", MIGRATION + "/finish", "carries the last difference", this::finish)
             .asking(WAIT, "integer")
             .giving(Shape.one(MovedVolume.class))
+            .rehearsedAs(RunView.class)
             .changingStorage(),
         Route.of("POST", MIGRATION + "/cancel", "gives a migration up", this::cancel)
             .giving(Shape.one(CancelledMigration.class))
+            .rehearsedAs(RunView.class)
             .changingStorage());
   }
 
@@ -174,8 +177,12 @@ final class MigrationResources implements ResourceGroup {
             wanted.name());
     var schedule = Objects.requireNonNullElse(wanted.schedule(), Migrator.USUAL_SCHEDULE);
     var migrator = migrator(call, false);
-    var sides =
-        migrator.start(migrator.propose(names, wanted.volume(), target, schedule, new Random()));
+    var proposal = migrator.propose(names, wanted.volume(), target, schedule, new Random());
+    if (call.flag(Route.DRY_RUN)) {
+      migrator.checkAddable(proposal);
+      return would("migration.start", proposal.sides());
+    }
+    var sides = migrator.start(proposal);
     migrator.snapshot(sides);
     refresh(call, sides); // which wakes the agent
     var migration = sides.migration();
@@ -185,6 +192,10 @@ final class MigrationResources implements ResourceGroup {
   private Answer finish(Call call) throws StorageFailure, IOException, InterruptedException {
     var patience = Duration.ofSeconds(call.count(WAIT, LONGEST_WAIT_SECONDS).orElse(0));
     var sides = sides(call, find(call));
+    if (call.flag(Route.DRY_RUN)) {
+      migrator(call, false).rehearse(sides, patience.isPositive());
+      return would("migration.finish", sides);
+    }
     finishing.add(sides.migration().id());
     try {
       return Answer.ok(migrator(call, true).finish(sides, Optional.empty(), patience));
@@ -196,12 +207,28 @@ final class MigrationResources implements ResourceGroup {
 
   private Answer cancel(Call call) throws StorageFailure, IOException, InterruptedException {
     var sides = sides(call, find(call));
+    if (call.flag(Route.DRY_RUN)) {
+      migrator(call, false).checkRemovable(sides.migration());
+      return would("migration.cancel", sides);
+    }
     try {
       var left = migrator(call, true).cancel(sides);
       return Answer.ok(new CancelledMigration(sides.migration().id(), left));
     } finally {
       refresh(call, sides);
     }
+  }
+
+  private static Answer would(String verb, Sides sides) {
+    var migration = sides.migration();
+    return Answer.ok(
+        new RunView(
+            sides.source().name(),
+            verb,
+            migration.source().name().text(),
+            RunView.Result.WOULD,
+            migration.policy().title(),
+            List.of()));
   }
 
   private void refresh(Call call, Sides sides) throws IOException {

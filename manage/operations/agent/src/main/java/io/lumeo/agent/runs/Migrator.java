@@ -150,6 +150,11 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
     };
   }
 
+  /// Refuses a policy that could not be written into the configuration. Nothing is changed.
+  public void checkAddable(Proposal proposal) throws StorageFailure, IOException {
+    site.checkWritable(proposal.addition().of(site.editor()));
+  }
+
   /// Puts its policy in force.
   public Sides start(Proposal proposal) throws StorageFailure, IOException {
     site.edit("add", proposal.sides().migration().id(), proposal.addition());
@@ -235,7 +240,8 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
     }
   }
 
-  private void checkRemovable(Migration migration) throws StorageFailure, IOException {
+  /// Refuses a policy that could not be removed from the configuration. Nothing is changed.
+  public void checkRemovable(Migration migration) throws StorageFailure, IOException {
     site.checkWritable(site.editor().without(migration.id()));
   }
 
