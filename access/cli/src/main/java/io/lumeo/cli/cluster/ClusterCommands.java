@@ -528,7 +528,8 @@ public final class ClusterCommands {
       name = "recover-files",
       description = {
         "Gets back by name the files that were uploaded or moved after the backup of a restore.",
-        "Files that were deleted since may come back too. It can be repeated."
+        "Files that were deleted since may come back too. It can be repeated.",
+        "Empty files and copies leave no trace on the datanodes, and are not found: make them again."
       })
   void recoverFiles(
       @Mixin ClusterOptions options,
