@@ -72,6 +72,13 @@ class EveryOperationTest {
     names.put("migration", migration);
     var valid = new ValidRequests(names);
     var wrong = new ArrayList<String>();
+    for (var operation : document.operations()) {
+      if (operation.toString().equals("POST /api/v1/migrations/{migration}/cancel")) {
+        var rehearsed = server.own("POST", valid.path(operation) + "?dryRun=true", "");
+        assertThat(rehearsed.status()).as(rehearsed.body()).isEqualTo(200);
+        wrong.addAll(document.flaws(operation, rehearsed));
+      }
+    }
     for (var operation : inOrder(document.operations())) {
       for (var flaw : flawsOfRequest(operation, valid)) {
         wrong.add("%s, as valid-requests.txt has it: %s".formatted(operation, flaw));

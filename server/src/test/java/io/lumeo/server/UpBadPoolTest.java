@@ -78,8 +78,8 @@ class UpBadPoolTest {
 
   private Map<String, String> onDisk() throws IOException {
     var content = new TreeMap<String, String>();
-    try (var all = Files.list(directory)) {
-      for (var file : all.toList()) {
+    try (var all = Files.walk(directory)) {
+      for (var file : all.filter(Files::isRegularFile).toList()) {
         content.put(
             String.valueOf(file.getFileName()), HexFormat.of().formatHex(Files.readAllBytes(file)));
       }
@@ -91,6 +91,13 @@ class UpBadPoolTest {
     try (var open = new RandomAccessFile(file.toFile(), "rw")) {
       open.setLength(bytes);
     }
+  }
+
+  @Test
+  void noPoolIsMadeInTheFolderOfACluster() throws IOException {
+    directory = directory.resolve("cluster");
+    Files.createFile(Files.createDirectories(directory.resolve("admin")).resolve("masters"));
+    refused(2, "is the folder of a cluster");
   }
 
   @Test
