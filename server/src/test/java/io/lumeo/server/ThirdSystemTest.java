@@ -228,7 +228,8 @@ class ThirdSystemTest {
   @Test
   void restRehearsesEachStepOfAMigration() throws Exception {
     serve("");
-    var wanted = "{\"system\": \"rack\", \"volume\": \"books\", \"to\": \"rack\", \"pool\": \"%s\"}";
+    var wanted =
+        "{\"system\": \"rack\", \"volume\": \"books\", \"to\": \"rack\", \"pool\": \"%s\"}";
     var start = "/migrations?dryRun=true";
     api.refused(422, "in that pool already", "POST", start, wanted.formatted("upper"));
     assertThat(api.ask("POST", start, wanted.formatted("lower"))).containsEntry("result", "would");

@@ -109,7 +109,8 @@ public class PoolLocation {
   /// folder if that lacks the default directory.
   public void refuseCluster() throws IOException {
     if (isDirectory()) {
-      boolean isLacking = directory().equals(Path.of(DEFAULT_DIRECTORY)) && Files.notExists(directory());
+      boolean isLacking =
+          directory().equals(Path.of(DEFAULT_DIRECTORY)) && Files.notExists(directory());
       refuseCluster(isLacking ? Path.of(".") : directory());
     }
   }

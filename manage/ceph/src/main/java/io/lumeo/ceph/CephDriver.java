@@ -6,12 +6,12 @@ import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.VolumeInspector;
+import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
-import java.io.IOException;
-import java.nio.file.InvalidPathException;
 
 /// The driver of `kind: ceph`: the RBD images of one cluster. Every reading of a configuration
 /// loads this class, so it refers to the rest of its package only when a system is opened.

@@ -11,6 +11,7 @@ import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.agent.Troubles;
 import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.agent.watch.UsageForecast;
 import io.lumeo.agent.watch.Watch;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
@@ -42,7 +43,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import io.lumeo.agent.watch.UsageForecast;
 
 /// The forecast and the report of a pool of Ceph, by the recorded answers of a real one.
 @Tag("ceph")
@@ -114,7 +114,9 @@ class CephForecastTest {
     samples.addAll(
         IntStream.rangeClosed(0, HOURS)
             .mapToObj(hour ->
-                new Poll(NOW.minus(Duration.ofHours(HOURS - hour)), Map.of(key, hour * perHour, repeated, hour * perHour)))
+                new Poll(
+                    NOW.minus(Duration.ofHours(HOURS - hour)),
+                    Map.of(key, hour * perHour, repeated, hour * perHour)))
             .toList());
     samples.flush();
     samples.rollUp(NOW);

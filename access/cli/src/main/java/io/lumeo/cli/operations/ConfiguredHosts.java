@@ -172,7 +172,8 @@ public final class ConfiguredHosts {
   ///
   /// @param file that has `hosts`
   void checkNotOnlyFound(String name, List<HostSettings> hosts, Path file) throws StorageException {
-    var found = hosts.contains(settings(name, hosts)) ? Optional.<HostSettings>empty() : found(name);
+    var found =
+        hosts.contains(settings(name, hosts)) ? Optional.<HostSettings>empty() : found(name);
     if (found.isEmpty()) {
       return;
     }

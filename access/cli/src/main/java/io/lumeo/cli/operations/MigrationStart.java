@@ -61,7 +61,9 @@ record MigrationStart(Migrations migrations) {
     if (isDry) {
       return migrations.printer().would(what);
     }
-    say("both pools are checked; adding the policy '%s'".formatted(proposal.sides().migration().id()));
+    say(
+        "both pools are checked; adding the policy '%s'"
+            .formatted(proposal.sides().migration().id()));
     return catchUp(address, migrator.start(proposal));
   }
 

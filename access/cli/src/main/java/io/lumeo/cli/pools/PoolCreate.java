@@ -2,6 +2,7 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.block.TrustedFolder;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.Size;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.Serving;
@@ -10,7 +11,6 @@ import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import io.lumeo.cli.PoolLocation;
 
 /// `lumeo pool create`: makes the files of a pool.
 

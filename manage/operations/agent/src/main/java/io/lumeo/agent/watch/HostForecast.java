@@ -30,8 +30,8 @@ import java.util.stream.Collectors;
 ///
 /// @param host its name
 /// @param at when the forecast was made
-/// @param dates when things are full, those first that matter first; none for a pool that
-///   [repeats another][Pool#repeatsAnother]
+/// @param dates when things are full, those first that matter first; none for a pool that [repeats
+///   another][Pool#repeatsAnother]
 /// @param outlooks of what is used, by series
 /// @param promises the over-provisioning of thin pools, by uuid
 /// @param spaces what thin snapshots hold alone, by uuid, as far as it was read
