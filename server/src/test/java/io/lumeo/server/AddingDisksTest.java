@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.DatanodeStatus.Disk;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +32,8 @@ class AddingDisksTest {
   private static final String ADD = "cluster add-disks " + NODE;
   private static final Map<String, String> FIRST = Map.of("name", "disk-1", "capacity", "32G");
 
-  @TempDir Path folder;
+  @TempDir(factory = InMemory.class)
+  Path folder;
 
   private ClusterFixture cluster;
   private NodeConfiguration datanode;

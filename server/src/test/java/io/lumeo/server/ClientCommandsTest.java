@@ -14,6 +14,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Service;
+import io.lumeo.testing.InMemory;
 import java.io.ByteArrayInputStream;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -29,7 +30,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The commands of `lumeo client` on a real cluster.
 class ClientCommandsTest {
-  @TempDir static Path folder;
+  @TempDir(factory = InMemory.class)
+  static Path folder;
+
   private static ClusterFixture cluster;
 
   /// While it is set, one datanode reads zeroes, and the master lets nothing be written anew.
@@ -182,6 +185,7 @@ class ClientCommandsTest {
       assertThat(cluster.lumeo("client download verified -")).isEqualTo("one");
     } finally {
       cluster.nodes().start("datanode-2");
+      cluster.awaitHealthy(); // it may have been declared down meanwhile
     }
   }
 

@@ -10,6 +10,7 @@ import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
+import io.lumeo.testing.InMemory;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -45,7 +46,7 @@ class ClusterApiTest {
   private ApiDocument document;
 
   @BeforeAll
-  void start(@TempDir Path folder) throws Exception {
+  void start(@TempDir(factory = InMemory.class) Path folder) throws Exception {
     cluster = ClusterFixture.start(folder, 1, 3);
     var file = cluster.nodes().folder().resolve("lumeo.yaml");
     var configuration = new ConfigurationFile(file).read();

@@ -23,6 +23,7 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;
 import java.io.ByteArrayInputStream;
@@ -46,7 +47,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterBackupTest {
   private static final byte[] TEXT = "kept in a segment".getBytes(StandardCharsets.UTF_8);
 
-  @TempDir Path folder;
+  @TempDir(factory = InMemory.class)
+  Path folder;
 
   @Test
   void mastersFromYesterdayKeepWhatWasWrittenSince() throws Exception {

@@ -16,6 +16,7 @@ import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
+import io.lumeo.testing.InMemory;
 import io.lumeo.testing.RecordSamples;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
@@ -44,12 +45,13 @@ class ClusterCommandsTest {
   private ClusterFixture cluster;
 
   @BeforeAll
-  void start(@TempDir Path own) throws Exception {
+  void start(@TempDir(factory = InMemory.class) Path own) throws Exception {
     cluster = ClusterFixture.start(own, 3, 4);
   }
 
   @AfterEach
   void empty() throws Exception {
+    cluster.nodes().awaitReady(); // a new leader knows a gateway from its next heartbeat on
     cluster.awaitHealthy();
     cluster.empty();
   }

@@ -35,6 +35,9 @@ import java.util.UUID;
 import java.util.stream.Gatherers;
 
 /// A real cluster in the test's process, with the commands and the driver that manage it.
+///
+/// Give it a folder [io.lumeo.testing.InMemory]: a disk that other tests use can take seconds for a
+/// flush, and a replica is struck for that.
 record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements AutoCloseable {
   static final int BLOCK = 256 << 10;
   static final long EXTENT = 256L << 20;

@@ -20,6 +20,7 @@ import io.lumeo.storage.Progress;
 import io.lumeo.storage.SpaceExplanation;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
+import io.lumeo.testing.InMemory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
@@ -46,7 +47,7 @@ class ClusterVolumesTest {
   private ClusterFixture cluster;
 
   @BeforeAll
-  void start(@TempDir Path own) throws Exception {
+  void start(@TempDir(factory = InMemory.class) Path own) throws Exception {
     folder = own;
     cluster = ClusterFixture.start(own, 1, 3);
   }

@@ -15,6 +15,7 @@ import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
@@ -49,7 +50,8 @@ class NodeApiTest {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root"));
   private static final String DATANODE = "datanode-1";
 
-  @TempDir static Path folder;
+  @TempDir(factory = InMemory.class)
+  static Path folder;
 
   /// The datanodes that have been asked what they hold.
   private final Set<String> asked = ConcurrentHashMap.newKeySet();
@@ -159,28 +161,31 @@ class NodeApiTest {
   void aFlippedBitIsFoundByEachKindOfCheckAndMended() throws IOException {
     assertThat(verify("--checksum").output()).isEqualTo("datanode-1: no damage in 256 KiB\n");
 
-    flipABit();
+    var before = flipABit();
     assertThat(verify().exitCode()).as("nothing has read it").isZero();
     assertThat(verify("--checksum").exitCode()).isEqualTo(ExitCode.DAMAGED.code());
-    awaitMended(1);
+    awaitMended(before);
 
-    flipABit();
+    before = flipABit();
     assertThat(admin(DATANODE, "POST", "/api/v1/verify/all")).startsWith("200");
-    awaitMended(2);
+    await()
+        .until(() -> plain(DATANODE, "GET", "/api/v1/verify/status").contains("\"running\":false"));
     assertThat(plain(DATANODE, "GET", "/api/v1/verify/status")).contains("\"damaged_blocks\":1");
+    awaitMended(before);
 
-    flipABit();
+    before = flipABit();
     var chunks = chunksOf(DATANODE);
     var repair = "/api/v1/chunks/%s/repair".formatted(Json.at(chunks.getFirst(), "id"));
     assertThat(admin(follower, "POST", repair))
         .contains("\"repairing\":true", "\"damaged_blocks\":1");
-    awaitMended(3);
+    awaitMended(before);
     assertThat(admin(follower, "POST", repair)).contains("\"repairing\":false");
   }
 
   @Test
   @Order(4)
-  void theDailyCheckTellsOfTheErrorsOfTheLastHourAndSendsMail() throws IOException {
+  void theDailyCheckTellsOfTheErrorsOfTheLastHourAndSendsMail(@TempDir Path bin)
+      throws IOException {
     var logs = Files.createDirectory(folder.resolve("logs"));
     var time = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS");
     var now = LocalDateTime.now(ZoneId.systemDefault());
@@ -189,7 +194,6 @@ class NodeApiTest {
         "%s error long ago\n%s info no error\n"
             .formatted(time.format(now.minusHours(3)), time.format(now)));
     // The nodes are threads here, and this machine's disks and mail are not the test's.
-    var bin = Files.createDirectory(folder.resolve("bin"));
     script(bin.resolve("ps"), "echo 1 datanode");
     script(bin.resolve("df"), "echo head; echo disk 9 9 9 $FULL% /data");
     script(bin.resolve("mail"), "echo \"mail $*\"; cat");
@@ -391,7 +395,10 @@ class NodeApiTest {
   }
 
   /// In each block that the store may have given the volume so far.
-  private void flipABit() throws IOException {
+  ///
+  /// @return what the leader had mended before
+  private Mended flipABit() throws IOException {
+    var before = mended();
     assertThat(admin(DATANODE, "POST", "/api/v1/wal/cleanup")).startsWith("200");
     var disk = ((NodeConfiguration.DatanodeRole) node(DATANODE).role()).disks().getFirst();
     try (var data = new RandomAccessFile(disk.folder().resolve("store.data").toFile(), "rw")) {
@@ -400,10 +407,30 @@ class NodeApiTest {
         data.write(6);
       }
     }
+    return before;
   }
 
-  private void awaitMended(int replicas) {
-    awaitPlain("/api/v1/recovery/status", "\"damaged_chunks\":0,\"mended_replicas\":" + replicas);
+  /// Each leader counts for itself, so the figure means nothing without its term.
+  private record Mended(long term, long replicas) {}
+
+  private Mended mended() throws IOException {
+    try (var client = AdminClient.open(cluster.nodes().credentials())) {
+      var status = client.call(new AdminRequest.Status(false), Timeouts.HANG, Timeouts.HANG);
+      return new Mended(status.masters().term(), status.healing().mendedReplicas());
+    }
+  }
+
+  /// Waits until the damage that was found is gone, and the leader has counted that.
+  private void awaitMended(Mended before) {
+    await().until(() -> verify().exitCode() == 0);
+    assertThat(verify("--checksum").output()).isEqualTo("datanode-1: no damage in 256 KiB\n");
+    await()
+        .untilAsserted(() -> {
+          var now = mended();
+          long replicas = now.term() == before.term() ? before.replicas() + 1 : now.replicas();
+          assertThat(plain(follower, "GET", "/api/v1/recovery/status"))
+              .contains("\"damaged_chunks\":0,\"mended_replicas\":%d,".formatted(replicas));
+        });
   }
 
   private void awaitPlain(String path, String words) {

@@ -11,6 +11,7 @@ import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.storage.Records;
+import io.lumeo.testing.InMemory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,8 +24,8 @@ class PinnedVolumesTest {
   private static final String CREATE = "volume create %s %s -O replicas=1,pinned";
 
   @Test
-  void aPinnedVolumeNeedsTheTierReservesItsRoomThereAndGivesItBack(@TempDir Path folder)
-      throws Exception {
+  void aPinnedVolumeNeedsTheTierReservesItsRoomThereAndGivesItBack(
+      @TempDir(factory = InMemory.class) Path folder) throws Exception {
     try (var cluster = ClusterFixture.start(folder, 1, 1);
         var admin = AdminClient.open(cluster.nodes().credentials())) {
       cluster.refused(ExitCode.OUT_OF_SPACE, CREATE.formatted("hot", "256M"));

@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Software;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ class RollingUpgradeTest {
   private ClusterFixture cluster;
 
   @BeforeAll
-  void start(@TempDir Path own) throws Exception {
+  void start(@TempDir(factory = InMemory.class) Path own) throws Exception {
     cluster = ClusterFixture.start(own, 3, 3);
     cluster.lumeo("volume create db 64M");
     cluster.write("db", 0, 7);

@@ -10,6 +10,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.storage.Records;
+import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
@@ -43,7 +44,9 @@ class DamagedNodesIT {
   private static final String DATANODE = "datanode-1";
   private static final List<String> MASTERS = List.of("master-1", "master-2", "master-3");
 
-  @TempDir Path folder;
+  @TempDir(factory = InMemory.class)
+  Path folder;
+
   private final Random random = new Random(19);
   private final Map<String, List<byte[]>> contents = new TreeMap<>();
 

@@ -1,5 +1,6 @@
 package io.lumeo.compatibility;
 
+import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Repetitions;
 import java.io.IOException;
@@ -7,6 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /// The suite of libnbd on a volume in three replicas; at night while nodes die.
 @Tag("gateway")
@@ -14,9 +16,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class LibnbdReadsAClusterIT extends LibnbdReadsOurExportIT {
   @RegisterExtension static final Outages OUTAGES = new Outages(1, 512 << 10);
 
+  @TempDir(factory = InMemory.class)
+  Path nodes;
+
   @Override
   ServedVolumes serveIn(Path folder) throws IOException {
-    return Repetitions.of(0, 1) > 0 ? OUTAGES.serve() : ServedCluster.in(folder, 1);
+    return Repetitions.of(0, 1) > 0 ? OUTAGES.serve() : ServedCluster.in(nodes, 1);
   }
 
   @Nightly

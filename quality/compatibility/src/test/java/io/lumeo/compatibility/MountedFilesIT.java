@@ -7,6 +7,7 @@ import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.OwnMounts;
@@ -41,6 +42,9 @@ class MountedFilesIT {
           --inh-caps +dac_read_search --ambient-caps +dac_read_search "$@"
       """;
 
+  @TempDir(factory = InMemory.class)
+  Path nodes;
+
   @Test
   void anOrdinaryUserWritesAndReads(@TempDir Path folder) throws IOException {
     withCluster(
@@ -62,10 +66,10 @@ class MountedFilesIT {
         });
   }
 
-  private static void withCluster(Path folder, Consumer<Path> work) throws IOException {
+  private void withCluster(Path folder, Consumer<Path> work) throws IOException {
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
     var scratch = Files.createDirectory(folder.resolve("scratch"));
-    try (var cluster = InProcessCluster.start(folder.resolve("c"), 1, 1, 0);
+    try (var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 1, 0);
         var admin = AdminClient.open(cluster.credentials());
         var files = ClusterFiles.open(admin)) {
       files.put("implied/by/a/file", InputStream.nullInputStream());

@@ -15,6 +15,7 @@ import io.lumeo.storage.Progress;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.testing.InMemory;
 import io.lumeo.tuning.Place;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -31,6 +32,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
 
 /// The operations suite on a real cluster in this process. Its volumes are written over NBD, and
 /// what the suite calls a file is a block of the volume here.
@@ -41,9 +43,12 @@ class OperationsOnClusterTest extends OperationsSuite {
   private static final int BLOCK = 64 << 10;
   private static final long MIB = 1 << 20;
 
+  @TempDir(factory = InMemory.class)
+  static Path nodes;
+
   @Override
   Place open(Path folder) throws Exception {
-    var cluster = InProcessCluster.start(folder.resolve("c"), 1, 3, 1);
+    var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 3, 1);
     var options = Map.of("credentials", cluster.credentials().toString());
     var system =
         new ClusterDriver().open("fs", options, folder.resolve("state"), InstantSource.system());

@@ -11,6 +11,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.storage.Records;
+import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
@@ -57,7 +58,7 @@ class PrometheusWatchesAClusterIT {
   private WebProgram prometheus;
 
   @BeforeAll
-  void start(@TempDir Path own) throws IOException {
+  void start(@TempDir(factory = InMemory.class) Path own) throws IOException {
     folder = own;
     cluster = own(InProcessCluster.start(folder.resolve("c"), 1, 2, 1));
     var smtp = new ServerSetup(0, "127.0.0.1", ServerSetup.PROTOCOL_SMTP);

@@ -10,6 +10,7 @@ import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.S3Properties;
+import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
@@ -38,7 +39,7 @@ class S3ClientsTest {
   private S3Cluster cluster;
 
   @BeforeAll
-  void start(@TempDir Path folder) throws IOException {
+  void start(@TempDir(factory = InMemory.class) Path folder) throws IOException {
     cluster = S3Cluster.start(folder);
   }
 

@@ -11,6 +11,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Service;
 import io.lumeo.storage.Records;
+import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.SpaceExample;
 import java.io.Closeable;
@@ -32,7 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("datanode")
 @Tag("store")
 class SpaceOfARealClusterTest {
-  @TempDir Path folder;
+  @TempDir(factory = InMemory.class)
+  Path folder;
 
   @Test
   void theReplayProfileGivesTheEightRows() throws IOException {

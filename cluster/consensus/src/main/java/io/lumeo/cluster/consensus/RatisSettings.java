@@ -44,7 +44,7 @@ final class RatisSettings {
     var properties = new RaftProperties();
     RaftServerConfigKeys.setStorageDir(properties, List.of(settings.folder().toFile()));
     transport(properties, settings.listen());
-    elections(properties, settings.electionTimeout());
+    elections(properties, settings.electionTimeout(), settings.firstElectionTimeout());
     log(properties, settings.maxLogBytes());
     return properties;
   }
@@ -101,7 +101,9 @@ final class RatisSettings {
     RaftServerConfigKeys.setStagingTimeout(properties, time(Duration.ofSeconds(30)));
   }
 
-  private static void elections(RaftProperties properties, Duration timeout) {
+  private static void elections(RaftProperties properties, Duration timeout, Duration first) {
+    Rpc.setFirstElectionTimeoutMin(properties, time(first));
+    Rpc.setFirstElectionTimeoutMax(properties, time(first.multipliedBy(2)));
     Rpc.setTimeoutMin(properties, time(timeout));
     Rpc.setTimeoutMax(properties, time(timeout.multipliedBy(2)));
     // After a refusal the leader pauses, by default for up to 5 s, and sends no heartbeat either.

@@ -109,7 +109,12 @@ final class RatisGroup implements AutoCloseable {
     var state = new Words();
     var settings =
         new Consensus.Settings(
-            folder(name), socketAddress(name), electionTimeout, MAX_LOG_BYTES, loop::fatal);
+            folder(name),
+            socketAddress(name),
+            electionTimeout,
+            electionTimeout,
+            MAX_LOG_BYTES,
+            loop::fatal);
     try {
       var log = new RatisConsensus().open(loop, credentials, settings, state);
       servers.put(name, new Server(name, loop, log, state));

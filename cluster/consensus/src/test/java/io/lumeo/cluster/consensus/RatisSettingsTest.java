@@ -19,7 +19,8 @@ class RatisSettingsTest {
   void aFollowerThatKeepsRefusingHearsItsLeaderWellBeforeAnElection(int timeoutMillis) {
     var timeout = Duration.ofMillis(timeoutMillis);
     var listen = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
-    var settings = new Consensus.Settings(Path.of("raft"), listen, timeout, 1 << 20, _ -> {});
+    var settings =
+        new Consensus.Settings(Path.of("raft"), listen, timeout, timeout, 1 << 20, _ -> {});
     var policy =
         MultipleLinearRandomRetry.parseCommaSeparated(
             Log.Appender.retryPolicy(RatisSettings.properties(settings)));

@@ -36,6 +36,8 @@ public interface Consensus {
   ///
   /// @param listen where it takes the connections of other masters
   /// @param electionTimeout a follower stands for election after one to two times this much silence
+  /// @param firstElectionTimeout the same after its start, until it has known a leader or lost a
+  ///   vote
   /// @param maxLogBytes the log outgrows it by at most a segment, as long as each snapshot is done
   ///   before another quarter of it is written
   /// @param onFailure is told when the log is of no more use. The loop goes on, so it can be closed
@@ -43,6 +45,7 @@ public interface Consensus {
       Path folder,
       InetSocketAddress listen,
       Duration electionTimeout,
+      Duration firstElectionTimeout,
       long maxLogBytes,
       Consumer<Throwable> onFailure) {}
 

@@ -4,19 +4,23 @@ import io.lumeo.cluster.protocol.EventLoop;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /// The event loop of a real process: a serial executor with timers.
 ///
@@ -34,6 +38,7 @@ public final class SerialLoop implements EventLoop, AutoCloseable {
   private final RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
   private final ExecutorService workers;
   private final ScheduledThreadPoolExecutor timers;
+  private final LongSupplier clock;
   private final Consumer<Throwable> onFatal;
   private volatile boolean stopped;
 
@@ -42,6 +47,14 @@ public final class SerialLoop implements EventLoop, AutoCloseable {
   /// @param name for its threads
   /// @param onFatal is told of a bug, after which no task runs any more
   public SerialLoop(String name, Consumer<Throwable> onFatal) {
+    this(name, System::nanoTime, onFatal);
+  }
+
+  /// The same with another clock for [#nanos] and the timers.
+  ///
+  /// @param clock in nanoseconds; it may be slower than the real one, but not faster
+  public SerialLoop(String name, LongSupplier clock, Consumer<Throwable> onFatal) {
+    this.clock = clock;
     this.onFatal = onFatal;
     // What is submitted after the loop was closed is dropped, as if the process had ended.
     var drop = new ThreadPoolExecutor.DiscardPolicy();
@@ -63,7 +76,7 @@ public final class SerialLoop implements EventLoop, AutoCloseable {
 
   @Override
   public long nanos() {
-    return System.nanoTime();
+    return clock.getAsLong();
   }
 
   @Override
@@ -89,20 +102,9 @@ public final class SerialLoop implements EventLoop, AutoCloseable {
 
   @Override
   public Timer schedule(Duration delay, Runnable task) {
-    // It may be cancelled while it already waits among the tasks.
-    var cancelled = new AtomicBoolean();
-    Runnable unlessCancelled =
-        () -> {
-          if (!cancelled.get()) {
-            task.run();
-          }
-        };
-    var scheduled =
-        timers.schedule(() -> execute(unlessCancelled), delay.toNanos(), TimeUnit.NANOSECONDS);
-    return () -> {
-      cancelled.set(true);
-      scheduled.cancel(false);
-    };
+    var timer = new DueTask(nanos() + delay.toNanos(), task);
+    timer.sleep(delay.toNanos());
+    return timer;
   }
 
   @Override
@@ -162,5 +164,42 @@ public final class SerialLoop implements EventLoop, AutoCloseable {
       }
       running.set(false);
     } while (!tasks.isEmpty() && running.compareAndSet(false, true));
+  }
+
+  /// A task that waits until the loop's clock has reached its time.
+  private final class DueTask implements Timer {
+    private final long dueNanos;
+    private final Runnable task;
+    private volatile @Nullable Future<?> sleeping;
+
+    /// It may be cancelled while it already waits among the tasks.
+    private volatile boolean cancelled;
+
+    DueTask(long dueNanos, Runnable task) {
+      this.dueNanos = dueNanos;
+      this.task = task;
+    }
+
+    void sleep(long nanos) {
+      sleeping = timers.schedule(() -> execute(this::wake), nanos, TimeUnit.NANOSECONDS);
+    }
+
+    private void wake() {
+      if (cancelled) {
+        return;
+      }
+      long leftNanos = dueNanos - nanos();
+      if (leftNanos > 0) {
+        sleep(leftNanos);
+      } else {
+        task.run();
+      }
+    }
+
+    @Override
+    public void cancel() {
+      cancelled = true;
+      Objects.requireNonNull(sleeping).cancel(false);
+    }
   }
 }

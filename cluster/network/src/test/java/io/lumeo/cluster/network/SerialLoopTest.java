@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -46,6 +47,18 @@ class SerialLoopTest {
     done.await();
     assertThat(next).containsOnly(each);
     assertThat(total[0]).isEqualTo(threads * each);
+  }
+
+  @Test
+  void aTimerWaitsForTheClockOfItsLoop() {
+    var clock = new AtomicLong();
+    try (var slow = new SerialLoop("slow", clock::incrementAndGet, bug::complete)) {
+      var firedAt = new CompletableFuture<Long>();
+
+      slow.schedule(Duration.ofNanos(20), () -> firedAt.complete(clock.get()));
+
+      assertThat(firedAt.join()).isGreaterThan(20);
+    }
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.storage.Records;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -16,6 +17,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 /// A [LocalCluster] whose nodes all run in this process, with real TLS, Raft and disks: for tests,
 /// and to train the cache of classes. Nodes are called `master-1`, `datanode-1`, `gateway-1` and so
 /// on. For use by one thread.
+///
+/// Nothing fails here unless it is stopped, and a leader that stops hands over. So that a busy
+/// machine causes no election, suspicion or lapse of a lease either, the masters have the longest
+/// election timeout once they have a leader, and all nodes share a [RunningTime].
 public final class InProcessCluster implements Closeable {
   private static final System.Logger LOG = System.getLogger(InProcessCluster.class.getName());
 
@@ -24,6 +29,7 @@ public final class InProcessCluster implements Closeable {
 
   private final LocalCluster layout;
   private final Interceptor interceptor;
+  private final RunningTime clock = new RunningTime(System::nanoTime);
   private final Map<String, Node> running = new ConcurrentHashMap<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
 
@@ -93,13 +99,23 @@ public final class InProcessCluster implements Closeable {
     running.put(
         node.id(),
         Node.start(
-            node,
+            patient(node),
             failure -> {
               LOG.log(Level.ERROR, "fatal failure of " + node.id(), failure);
               failures.add(failure);
               running.remove(node.id()); // with its loop dead it cannot stop cleanly
             },
-            interceptor));
+            interceptor,
+            clock));
+  }
+
+  private static NodeConfiguration patient(NodeConfiguration node) {
+    return node.role() instanceof NodeConfiguration.MasterRole master
+        ? Records.with(
+            node,
+            "role",
+            Records.with(master, "electionTimeout", NodeConfiguration.MAX_ELECTION_TIMEOUT))
+        : node;
   }
 
   /// Stops a node cleanly.

@@ -58,6 +58,7 @@ final class MasterWiring implements NodeReport {
             configuration.raftFolder(),
             new InetSocketAddress(configuration.listen(), role.raftPort()),
             role.electionTimeout(),
+            role.firstElectionTimeout(),
             role.maxLogBytes(),
             node.onFatal());
     var restore = new MasterRestore(configuration, credentials);

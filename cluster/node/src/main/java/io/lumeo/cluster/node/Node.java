@@ -32,6 +32,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// A running master, datanode or gateway.
@@ -44,12 +45,17 @@ public final class Node implements Closeable {
 
   private final Consumer<Throwable> onFatal;
   private final Interceptor interceptor;
+  private final LongSupplier clock;
   private final RequestLog requests;
   private final Parts parts;
   private volatile NodeConfiguration configuration;
 
   private Node(
-      NodeConfiguration configuration, Consumer<Throwable> onFatal, Interceptor interceptor) {
+      NodeConfiguration configuration,
+      Consumer<Throwable> onFatal,
+      Interceptor interceptor,
+      LongSupplier clock) {
+    this.clock = clock;
     this.interceptor = interceptor;
     this.configuration = configuration;
     this.onFatal = onFatal;
@@ -88,13 +94,16 @@ public final class Node implements Closeable {
   /// @throws StorageException.Busy if its folder or a port is in use
   public static Node start(NodeConfiguration configuration, Consumer<Throwable> onFatal)
       throws IOException {
-    return start(configuration, onFatal, Interceptor.NONE);
+    return start(configuration, onFatal, Interceptor.NONE, System::nanoTime);
   }
 
   static Node start(
-      NodeConfiguration configuration, Consumer<Throwable> onFatal, Interceptor interceptor)
+      NodeConfiguration configuration,
+      Consumer<Throwable> onFatal,
+      Interceptor interceptor,
+      LongSupplier clock)
       throws IOException {
-    var node = new Node(configuration, onFatal, interceptor);
+    var node = new Node(configuration, onFatal, interceptor, clock);
     try {
       node.start();
       return node;
@@ -206,7 +215,7 @@ public final class Node implements Closeable {
   }
 
   EventLoop openLoop() {
-    return own(new SerialLoop(configuration.id(), onFatal));
+    return own(new SerialLoop(configuration.id(), clock, onFatal));
   }
 
   /// Takes requests on the node's port, and serves the REST API there.

@@ -38,6 +38,8 @@ public record NodeConfiguration(
     Timings timings,
     Role role,
     List<String> apiTrustedAddresses) {
+  static final Duration MAX_ELECTION_TIMEOUT = Duration.ofSeconds(5);
+
   private static final int MAX_PORT = 65_535;
   private static final int MAX_THREADS = 10_000;
 
@@ -48,7 +50,10 @@ public record NodeConfiguration(
   public sealed interface Role {}
 
   /// The settings of a master.
-  public record MasterRole(int raftPort, Duration electionTimeout, long maxLogBytes)
+  ///
+  /// @param firstElectionTimeout holds after a start; a file gives one value for both
+  public record MasterRole(
+      int raftPort, Duration electionTimeout, Duration firstElectionTimeout, long maxLogBytes)
       implements Role {}
 
   /// The settings of a datanode.
@@ -183,10 +188,12 @@ public record NodeConfiguration(
   }
 
   private static MasterRole master(Keys keys, int port) throws StorageException {
+    int raftPort = (int) keys.number("raft_port", 1, MAX_PORT, port + 100L);
+    var election =
+        Duration.ofMillis(
+            keys.number("election_timeout", 100, MAX_ELECTION_TIMEOUT.toMillis(), 500));
     return new MasterRole(
-        (int) keys.number("raft_port", 1, MAX_PORT, port + 100L),
-        Duration.ofMillis(keys.number("election_timeout", 100, 5000, 500)),
-        keys.size("raft_log_max_size", 1 << 20, 64 << 20));
+        raftPort, election, election, keys.size("raft_log_max_size", 1 << 20, 64 << 20));
   }
 
   private static DatanodeRole datanode(Keys keys, Path data) throws StorageException {

@@ -38,7 +38,9 @@ class NodeConfigurationTest {
     assertThat(master.dataFolder()).isEqualTo(folder.resolve("state"));
     assertThat(master.masters()).containsExactly("m1:9000", "[fd00::3]:9000");
     assertThat(master.role())
-        .isEqualTo(new NodeConfiguration.MasterRole(9100, Duration.ofSeconds(5), 2 << 20));
+        .isEqualTo(
+            new NodeConfiguration.MasterRole(
+                9100, Duration.ofSeconds(5), Duration.ofSeconds(5), 2 << 20));
   }
 
   @Test

@@ -117,13 +117,18 @@ class NodeTest {
         var admin = AdminClient.open(cluster.credentials())) {
       var master = cluster.layout().node("master-1");
       var guess = JoinToken.create(admin.credentials());
-      long before = settledIndex(master);
+      // The entry that follows a commit may be late; one for the token would come every time.
+      await()
+          .pollInSameThread()
+          .untilAsserted(() -> {
+            long before = settledIndex(master);
 
-      assertThatThrownBy(
-              () -> cluster.start(joining(master, Peer.Role.GATEWAY, "g", 20_001, guess)))
-          .hasMessageContaining("is unknown");
+            assertThatThrownBy(
+                    () -> cluster.start(joining(master, Peer.Role.GATEWAY, "g", 20_001, guess)))
+                .hasMessageContaining("is unknown");
 
-      assertThat(appliedIndex(master)).isEqualTo(before);
+            assertThat(appliedIndex(master)).isEqualTo(before);
+          });
     }
   }
 
