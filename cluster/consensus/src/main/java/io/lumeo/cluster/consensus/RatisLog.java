@@ -375,7 +375,7 @@ final class RatisLog implements Consensus.Log {
                   group,
                   callIds.incrementAndGet(),
                   successor.get(),
-                  2 * settings.electionTimeout().toMillis()));
+                  2 * settings.firstElectionTimeout().toMillis()));
       if (!reply.isSuccess()) {
         throw reply.getException();
       }

@@ -37,7 +37,7 @@ public interface Consensus {
   /// @param listen where it takes the connections of other masters
   /// @param electionTimeout a follower stands for election after one to two times this much silence
   /// @param firstElectionTimeout the same after its start, until it has known a leader or lost a
-  ///   vote
+  ///   vote; twice this is also the most that a stop waits for a successor
   /// @param maxLogBytes the log outgrows it by at most a segment, as long as each snapshot is done
   ///   before another quarter of it is written
   /// @param onFailure is told when the log is of no more use. The loop goes on, so it can be closed
