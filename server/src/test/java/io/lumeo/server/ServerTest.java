@@ -26,6 +26,7 @@ import io.lumeo.storage.Change;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.testing.InMemory;
+import io.lumeo.testing.Timeouts;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
@@ -844,7 +845,7 @@ class ServerTest {
       server.close();
 
       assertThat(write)
-          .failsWithin(Duration.ofSeconds(10))
+          .failsWithin(Timeouts.HANG)
           .withThrowableThat()
           .havingRootCause()
           .isInstanceOf(StorageException.OutOfSpace.class);

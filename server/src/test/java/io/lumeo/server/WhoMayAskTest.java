@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -254,13 +255,23 @@ class WhoMayAskTest {
     return new String[] {"Authorization", "Bearer " + secret};
   }
 
+  /// One that was seen to work. On a busy machine that takes a longer life.
   private String endedToken() throws Exception {
-    var end = Instant.now().plusSeconds(2);
-    var secret =
-        server.token("administrator", ", \"expiresAt\": \"%s\"".formatted(end)).field("secret");
-    assertThat(server.ask("GET", "/api/v1/session", "", bearer(secret)).status()).isEqualTo(200);
-    await().until(() -> server.ask("GET", "/api/v1/session", "", bearer(secret)).status() == 401);
-    return secret;
+    var wanted = "{\"name\": \"test\", \"role\": \"administrator\", \"expiresAt\": \"%s\"}";
+    for (int seconds = 2; ; seconds *= 2) {
+      var end = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(seconds);
+      var made = server.own("POST", "/api/v1/tokens", wanted.formatted(end));
+      var secret = made.field("secret");
+      if (sessionStatus(secret) == 200) {
+        await().until(() -> sessionStatus(secret) == 401);
+        return secret;
+      }
+      assertThat(Instant.now()).as("refused before its end: %s", made).isAfterOrEqualTo(end);
+    }
+  }
+
+  private int sessionStatus(String secret) throws Exception {
+    return server.ask("GET", "/api/v1/session", "", bearer(secret)).status();
   }
 
   /// A page from elsewhere can give its own name our address; it is answered nothing, whatever the

@@ -7,6 +7,7 @@ import io.lumeo.oidc.ProviderException.Refused;
 import io.lumeo.oidc.ProviderException.Unavailable;
 import io.lumeo.testing.OpenIdProvider;
 import io.lumeo.testing.OpenIdProvider.Signing;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLDecoder;
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Logging in by a provider that is as it should be, and by one that is not.
 class ProviderTest {
   private static final URI BACK = URI.create("https://storage.example.com:9000/log-in");
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration PATIENCE = Timeouts.HANG;
 
   private final SecureRandom random = new SecureRandom();
   private OpenIdProvider other;

@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -133,20 +132,24 @@ class LocalCommandsTest {
 
   @Test
   void oneThatCannotBeKilledIsStuckAndNotWaitedFor() throws Exception {
+    var spared = new ArrayList<ProcessHandle>();
     var deaf =
         new Terminator() {
           @Override
           public void terminate(ProcessHandle process) {}
 
           @Override
-          public void kill(ProcessHandle process) {}
+          public void kill(ProcessHandle process) {
+            spared.add(process);
+          }
         };
-    var command = Command.of("sleep", "9").within(Duration.ofMillis(100));
+    var command = Command.of("sleep", "1000").within(Duration.ofMillis(100));
     assertThatThrownBy(() ->
             new ProcessRun(command, "this host", command.deadline(), deaf)
-                .run(new ProcessBuilder("sleep", "9")))
+                .run(new ProcessBuilder("sleep", "1000")))
         .isInstanceOf(CommandFailure.Stuck.class)
         .hasMessageContaining("kernel");
+    spared.forEach(ProcessHandle::destroyForcibly);
   }
 
   @Test
@@ -165,15 +168,16 @@ class LocalCommandsTest {
             });
     await().forever().until(() -> Files.exists(pid) && Files.size(pid) > 1);
     thread.interrupt();
-    assertThat(outcome.get(30, TimeUnit.SECONDS)).isInstanceOf(InterruptedException.class);
+    assertThat(outcome.get()).isInstanceOf(InterruptedException.class);
     assertThat(isRunning(Files.readString(pid).strip())).isFalse();
   }
 
   @Test
   void whatItLeavesRunningIsNotWaitedFor() throws Exception {
-    var result = here.run(Command.of("sh", "-c", "sleep 15 & echo started"));
-    assertThat(result.stdout()).isEqualTo("started\n");
-    assertThat(result.duration()).isLessThan(Duration.ofSeconds(10));
+    var result = here.run(Command.of("sh", "-c", "sleep 1000 & echo $!"));
+    var left = ProcessHandle.of(Long.parseLong(result.stdout().strip())).orElseThrow();
+    assertThat(ProcessState.awaitGone(left, Duration.ZERO)).isFalse();
+    left.destroyForcibly();
   }
 
   @Test

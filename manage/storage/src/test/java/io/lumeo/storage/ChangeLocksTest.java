@@ -83,9 +83,22 @@ class ChangeLocksTest {
     try (var _ = new ChangeLocks(folder).take("u", "pool p")) {
       assertThat(new ChangeLocks(folder).takeIfFree("u", "pool p")).isEmpty();
 
-      assertThat(Files.readString(Path.of("/proc/locks")))
-          .contains(":%s ".formatted(Files.getAttribute(folder.resolve("u.lock"), "unix:ino")));
+      assertThat(descriptorsOf(folder.resolve("u.lock"))).containsPattern("(?m)^lock:.* WRITE ");
     }
+  }
+
+  /// What the kernel says of this process's descriptors of a file. A reader of `/proc/locks` may
+  /// miss a line while other processes unlock.
+  private static String descriptorsOf(Path file) throws IOException {
+    var said = new StringBuilder();
+    try (var descriptors = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
+      for (var one : descriptors) {
+        if (one.toFile().getCanonicalFile().equals(file.toRealPath().toFile())) {
+          said.append(Files.readString(Path.of("/proc/self/fdinfo").resolve(one.getFileName())));
+        }
+      }
+    }
+    return said.toString();
   }
 
   @Test
