@@ -32,10 +32,10 @@ public final class Main {
     var arguments = Lumeo.words(typed);
     var console = Console.system();
     var shutdown = new Shutdown();
-    var line = Lumeo.commandLine(console, entries(environment, console, shutdown), arguments);
+    var entries = entries(environment, console, shutdown);
     int exitCode = ExitCode.UNEXPECTED.code();
     try {
-      exitCode = line.execute(arguments);
+      exitCode = Lumeo.run(console, entries, arguments);
       console.out().flush();
     } finally {
       shutdown.ended(exitCode); // or an Error would leave the hook, and so the process, waiting

@@ -155,7 +155,7 @@ final class Training {
 
   /// Does what the words say, as `lumeo` does, without a word.
   static void run(List<Entry> entries, String... words) throws IOException {
-    var exitCode = Lumeo.commandLine(silent(), entries, words).execute(words);
+    var exitCode = Lumeo.run(silent(), entries, words);
     if (exitCode != 0) {
       throw new IOException(String.join(" ", words) + " ended with " + exitCode);
     }

@@ -16,6 +16,7 @@ final class TrainingOfClusterLists {
     Training.runOn(
         Path.of(arguments[0]),
         "volume list --output json",
+        "volume list -ocsv", // a form that is left to picocli
         "volume show trained",
         "snapshot list",
         "pool list",

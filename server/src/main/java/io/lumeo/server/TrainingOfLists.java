@@ -12,6 +12,7 @@ final class TrainingOfLists {
   private static final String[] LISTS = {
     "volume list",
     "volume list --output json",
+    "volume list -ocsv", // a form that is left to picocli
     "volume show trained",
     "snapshot list",
     "pool list",

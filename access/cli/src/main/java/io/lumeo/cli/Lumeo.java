@@ -12,6 +12,7 @@ import java.io.StringWriter;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -93,6 +94,24 @@ public final class Lumeo {
       return Stream.concat(Arrays.stream(words(asked)), Stream.of("--help")).toArray(String[]::new);
     }
     return Shortcuts.expand(List.of(typed)).toArray(String[]::new);
+  }
+
+  /// Does what the words say, and returns the exit code. If the property `lumeo.syntax` names a file
+  /// that [SyntaxWriter] has written for these entries, most commands start without picocli.
+  ///
+  /// @param entries all commands but `completion`
+  public static int run(Console console, List<Entry> entries, String... words) {
+    var file = System.getProperty("lumeo.syntax");
+    try {
+      var lines = file == null ? "" : Files.readString(Path.of(file));
+      var parsed = QuickParser.parse(lines, entries, List.of(words));
+      if (parsed.isPresent()) {
+        return parsed.get().call();
+      }
+    } catch (Exception e) {
+      return new Lumeo(console).fail(e);
+    }
+    return commandLine(console, entries, words).execute(words);
   }
 
   /// The command line for these arguments.

@@ -8,6 +8,7 @@ import java.io.StringReader;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -17,10 +18,12 @@ import picocli.CommandLine;
 /// All commands but `up`, as picocli has them: a test that goes over them meets those that are made
 /// tomorrow.
 final class CommandTree {
+  final Console console;
+  final List<Entry> entries;
   private final CommandLine root;
 
   CommandTree(Path folder) {
-    var console =
+    console =
         new Console(
             new BufferedReader(new StringReader("")),
             new PrintWriter(new StringWriter()),
@@ -28,7 +31,7 @@ final class CommandTree {
             () -> false,
             "lumeo");
     var surroundings = new HostFixture(folder, HostFixture.example()).surroundings();
-    var entries =
+    entries =
         AllCommands.entries(
             surroundings,
             console,
@@ -38,6 +41,10 @@ final class CommandTree {
             });
     // Only for the completion is every command made.
     root = Lumeo.commandLine(console, entries, "completion");
+  }
+
+  Stream<CommandLine> commands() {
+    return all(root).filter(command -> command.getSubcommands().isEmpty());
   }
 
   /// The commands that have all these options, as they are typed: `volume delete`.

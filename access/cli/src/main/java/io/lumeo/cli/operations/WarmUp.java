@@ -89,7 +89,7 @@ public final class WarmUp {
               throw new IllegalStateException("none of these commands is an agent");
             });
     var words = command.toArray(String[]::new);
-    var exit = Lumeo.commandLine(console, entries, words).execute(words);
+    var exit = Lumeo.run(console, entries, words);
     if (exit != ExitCode.OK.code() && exit != BITES.code()) {
       throw new IOException(String.join(" ", words) + " ended with " + exit);
     }
