@@ -96,8 +96,8 @@ public final class Lumeo {
     return Shortcuts.expand(List.of(typed)).toArray(String[]::new);
   }
 
-  /// Does what the words say, and returns the exit code. If the property `lumeo.syntax` names a file
-  /// that [SyntaxWriter] has written for these entries, most commands start without picocli.
+  /// Does what the words say, and returns the exit code. If the property `lumeo.syntax` names a
+  /// file that [SyntaxWriter] has written for these entries, most commands start without picocli.
   ///
   /// @param entries all commands but `completion`
   public static int run(Console console, List<Entry> entries, String... words) {

@@ -43,7 +43,7 @@ final class QuickParser implements Callable<Integer> {
   private final List<Syntax.Argument> arguments;
 
   /// What each argument that was typed has been given.
-  private final Map<Syntax.Argument, List<Object>> typed = new IdentityHashMap<>();
+  private final IdentityHashMap<Syntax.Argument, List<Object>> typed = new IdentityHashMap<>();
 
   private QuickParser(Object command, Syntax syntax) throws NoSuchMethodException {
     this.command = command;

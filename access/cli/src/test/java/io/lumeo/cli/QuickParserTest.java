@@ -45,7 +45,9 @@ class QuickParserTest {
         tree.commands()
             .map(CommandLine::getCommandSpec)
             .filter(spec ->
-                spec.name().matches("explain|extents|forecast|history|list|next|nodes|rules|show|status|usage"))
+                spec.name()
+                    .matches(
+                        "explain|extents|forecast|history|list|next|nodes|rules|show|status|usage"))
             .filter(spec -> !name(spec).getFirst().equals("lvm"))
             .toList();
     var left = new ArrayList<List<String>>();
@@ -169,7 +171,8 @@ class QuickParserTest {
     return values;
   }
 
-  private static List<@Nullable Object> byPicocli(List<String> words) throws IllegalAccessException {
+  private static List<@Nullable Object> byPicocli(List<String> words)
+      throws IllegalAccessException {
     var typed = words.toArray(String[]::new);
     var parsed = Lumeo.commandLine(tree.console, tree.entries, typed).parseArgs(typed);
     assertThat(CommandLine.executeHelpRequest(parsed)).isNull();

@@ -35,11 +35,11 @@ record GrowCommands(OperationsSession session) {
     var configuration = session.configuration(options);
     try (var samples = session.environment().stateOf(configuration, "samples").orElse(null)) {
       return session.list(
-          options, configuration, COLUMNS, poll -> explain(configuration, samples, poll));
+          options, configuration, COLUMNS, poll -> explanations(configuration, samples, poll));
     }
   }
 
-  private static List<GrowthExplanation> explain(
+  private static List<GrowthExplanation> explanations(
       Configuration configuration, @Nullable Database samples, PollResult.Seen poll) {
     var host = poll.host().name();
     var forecasts =
