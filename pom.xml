@@ -131,8 +131,10 @@
     <coverage.package>${project.artifactId}</coverage.package>
     <!-- JaCoCo's prepare-agent replaces this. -->
     <argLine/>
-    <!-- Most tests are over before the second compiler has paid for itself. Modules whose tests compute for long keep it, and say nothing here. -->
+    <!-- Most tests are over before the second compiler has paid for itself. Modules whose tests compute for long keep it, and name second.compiler here. -->
     <tests.compiler>-XX:TieredStopAtLevel=1</tests.compiler>
+    <!-- Left to itself it takes as much of the processor as the tests do. So it inlines little, and takes up only what runs very often. -->
+    <second.compiler>-XX:FreqInlineSize=50 -XX:MaxInlineLevel=4 -XX:InlineSmallCode=500 -XX:Tier4InvocationThreshold=30000 -XX:Tier4MinInvocationThreshold=3000 -XX:Tier4CompileThreshold=60000</second.compiler>
     <!-- What makes the temporary folders of a module's tests, if not JUnit: io.lumeo.testing.InMemory where they make much durable. -->
     <tempdir.factory/>
     <!-- -Dseed=N repeats one run of a @SeededTest, -Dseeds=N sets how many are run, -Drewrite rewrites recorded scenarios. -->

@@ -12,7 +12,7 @@
   <artifactId>nbd</artifactId>
   <description>The NBD protocol: a server for any BlockDevice, and a client.</description>
   <properties>
-    <tests.compiler/>
+    <tests.compiler>${second.compiler}</tests.compiler>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>

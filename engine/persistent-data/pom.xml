@@ -12,7 +12,7 @@
   <artifactId>persistent-data</artifactId>
   <description>Checked metadata blocks, transactions, space maps, B+trees: the kernel's persistent-data.</description>
   <properties>
-    <tests.compiler/>
+    <tests.compiler>${second.compiler}</tests.compiler>
     <coverage.minimum>0.85</coverage.minimum>
     <coverage.package>persistentdata</coverage.package>
   </properties>

@@ -12,7 +12,7 @@
   <artifactId>thin</artifactId>
   <description>Pools, thin devices and snapshots in the dm-thin format.</description>
   <properties>
-    <tests.compiler/>
+    <tests.compiler>${second.compiler}</tests.compiler>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

@@ -14,7 +14,7 @@
   <properties>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <jacoco.skip>true</jacoco.skip>
-    <tests.compiler/>
+    <tests.compiler>${second.compiler}</tests.compiler>
     <!-- A sixth of a history's time would go into stack traces, most of which is JUnit. -->
     <argLine>-XX:MaxJavaStackTraceDepth=32</argLine>
   </properties>

@@ -12,7 +12,7 @@
   <artifactId>policies</artifactId>
   <description>What is to be done and when: schedules, retention, growth and admission as pure functions.</description>
   <properties>
-    <tests.compiler/>
+    <tests.compiler>${second.compiler}</tests.compiler>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
   <dependencies>
