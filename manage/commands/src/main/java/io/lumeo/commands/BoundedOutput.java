@@ -3,85 +3,87 @@ package io.lumeo.commands;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.WritableByteChannel;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
-/// Captures one output of a process up to a limit, or streams all of it to a sink. The excess is
-/// read and dropped, so that a full pipe cannot block the process in the middle of a change.
+/// Captures one output of a process up to a limit. The excess is read and dropped, so that a full
+/// pipe cannot block the process in the middle of a change.
+///
+/// The output ends with what the pipe holds when the process has exited: its children may keep the
+/// pipe open for ever. A reader that waits for them cannot be told from one that is only late, so
+/// this one never blocks. It reads what is there, and can be waited for without a timeout.
 final class BoundedOutput {
+  /// The pause doubles while nothing comes. It delays only a process that has filled the pipe.
+  private static final long SHORTEST_PAUSE_NANOS = Duration.ofMillis(1).toNanos() / 10;
+
+  private static final long LONGEST_PAUSE_NANOS = Duration.ofMillis(25).toNanos();
+
   private final ByteArrayOutputStream kept = new ByteArrayOutputStream();
   private final int limitBytes;
   private final Thread reader;
-  private boolean truncated;
+  private boolean overflowed;
+  private boolean complete;
 
-  /// As much as a pipe holds.
-  static final int AT_ONCE_BYTES = 64 << 10;
-
-  private final @Nullable WritableByteChannel sink;
-
-  private BoundedOutput(InputStream output, int limitBytes, @Nullable WritableByteChannel sink) {
+  private BoundedOutput(InputStream output, int limitBytes, BooleanSupplier isAlive) {
     this.limitBytes = limitBytes;
-    this.sink = sink;
-    // Not a virtual thread: reading a pipe would hold on to its carrier.
     this.reader =
-        Thread.ofPlatform().daemon().name("output of a command").unstarted(() -> drain(output));
+        Thread.ofPlatform()
+            .daemon()
+            .name("output of a command")
+            .unstarted(() -> drain(output, isAlive));
   }
 
   /// Begins to read.
-  static BoundedOutput of(InputStream output, int limitBytes) {
-    return begin(new BoundedOutput(output, limitBytes, null));
+  ///
+  /// @param isAlive whether the process has yet to exit
+  static BoundedOutput of(InputStream output, int limitBytes, BooleanSupplier isAlive) {
+    var bounded = new BoundedOutput(output, limitBytes, isAlive);
+    bounded.reader.start();
+    return bounded;
   }
 
-  /// Starts streaming to a sink. If the sink fails, the output is closed.
-  static BoundedOutput into(WritableByteChannel sink, InputStream output) {
-    return begin(new BoundedOutput(output, 0, sink));
-  }
-
-  private static BoundedOutput begin(BoundedOutput output) {
-    output.reader.start();
-    return output;
-  }
-
-  private void drain(InputStream output) {
-    var buffer = new byte[sink == null ? 8192 : AT_ONCE_BYTES];
+  private void drain(InputStream output, BooleanSupplier isAlive) {
     try (output) {
-      for (int read = output.read(buffer); read >= 0; read = output.read(buffer)) {
-        if (sink == null) {
-          keep(buffer, read);
+      long pauseNanos = SHORTEST_PAUSE_NANOS;
+      while (isAlive.getAsBoolean()) {
+        if (keepAvailable(output) > 0) {
+          pauseNanos = SHORTEST_PAUSE_NANOS;
         } else {
-          hand(ByteBuffer.wrap(buffer, 0, read), sink);
+          LockSupport.parkNanos(pauseNanos);
+          pauseNanos = Math.min(2 * pauseNanos, LONGEST_PAUSE_NANOS);
         }
       }
-    } catch (IOException closed) {
-      // Closed under us when the process was ended: what was read until then is all there is.
+      keepAvailable(output);
+      complete = true;
+    } catch (IOException unreadable) {
+      // The result tells it, as truncated.
       return;
     }
   }
 
-  private static void hand(ByteBuffer bytes, WritableByteChannel sink) throws IOException {
-    while (bytes.hasRemaining()) {
-      sink.write(bytes);
-    }
-  }
-
-  private synchronized void keep(byte[] buffer, int count) {
+  private int keepAvailable(InputStream output) throws IOException {
+    var bytes = new byte[output.available()];
+    int count = output.readNBytes(bytes, 0, bytes.length);
     int room = limitBytes - kept.size();
-    kept.write(buffer, 0, Math.min(room, count));
-    truncated |= count > room;
+    kept.write(bytes, 0, Math.min(room, count));
+    overflowed |= count > room;
+    return count;
   }
 
-  /// Waits until everything has been read, at most so long.
-  void awaitEnd(Duration atMost) throws InterruptedException {
-    reader.join(atMost);
+  /// Waits until all that the process wrote has been read. It must have exited.
+  void awaitEnd() throws InterruptedException {
+    LockSupport.unpark(reader);
+    reader.join();
   }
 
-  synchronized byte[] bytes() {
+  /// What was kept, after [#awaitEnd].
+  byte[] bytes() {
     return kept.toByteArray();
   }
 
-  synchronized boolean isTruncated() {
-    return truncated;
+  /// Whether anything is missing from that.
+  boolean isTruncated() {
+    return overflowed || !complete;
   }
 }

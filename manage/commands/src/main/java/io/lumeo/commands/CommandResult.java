@@ -9,7 +9,8 @@ import java.time.Duration;
 ///   character for each byte
 /// @param stderr the same of its errors
 /// @param duration from before it was started until its end was seen
-/// @param truncated whether one of the outputs was longer than allowed and is cut
+/// @param truncated whether one of the outputs is cut: it was longer than allowed or could not be
+///   read, or its sink had not taken it all a deadline after the exit
 public record CommandResult(
     int exit, String stdout, String stderr, Duration duration, boolean truncated) {
 

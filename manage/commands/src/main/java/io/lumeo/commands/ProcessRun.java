@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.ReadableByteChannel;
@@ -19,37 +20,48 @@ import java.util.Set;
 ///   that
 record ProcessRun(Command command, String host, Duration deadline, Terminator terminator) {
 
-  /// How long a process may take to heed a signal, and its output to be read after its end.
+  /// How long a process may take to heed a signal.
   private static final Duration GRACE = Duration.ofSeconds(2);
 
   CommandResult run(ProcessBuilder builder) throws CommandFailure, InterruptedException {
     long began = System.nanoTime();
-    var process = start(builder);
+    return finish(start(builder), began);
+  }
+
+  /// The same for a process that has been started. Its deadline runs from now.
+  CommandResult finish(Process process, long beganNanos)
+      throws CommandFailure, InterruptedException {
     var sink = command.streams().sink();
-    var stdout =
-        sink == null
-            ? BoundedOutput.of(process.getInputStream(), command.outputLimitBytes())
-            : BoundedOutput.into(sink, process.getInputStream());
-    var stderr = BoundedOutput.of(process.getErrorStream(), command.outputLimitBytes());
+    var streamed = sink == null ? null : StreamedOutput.into(sink, process.getInputStream());
+    var stdout = sink == null ? capture(process, process.getInputStream()) : null;
+    var stderr = capture(process, process.getErrorStream());
     try {
       feed(process);
       if (!process.waitFor(deadline)) {
         throw overdue(process);
       }
-      // Its children may keep the outputs open indefinitely, so the wait is short, unless a sink
-      // may be lagging.
-      stdout.awaitEnd(sink == null ? GRACE : deadline);
-      stderr.awaitEnd(GRACE);
+      boolean isCut = streamed != null && !streamed.awaitEnd(deadline);
+      var bytes = new byte[0];
+      if (stdout != null) {
+        stdout.awaitEnd();
+        bytes = stdout.bytes();
+        isCut = stdout.isTruncated();
+      }
+      stderr.awaitEnd();
+      return new CommandResult(
+          process.exitValue(),
+          new String(bytes, command.binary() ? ISO_8859_1 : UTF_8),
+          new String(stderr.bytes(), UTF_8),
+          Duration.ofNanos(System.nanoTime() - beganNanos),
+          isCut || stderr.isTruncated());
     } catch (InterruptedException interrupted) {
       end(process);
       throw interrupted;
     }
-    return new CommandResult(
-        process.exitValue(),
-        new String(stdout.bytes(), command.binary() ? ISO_8859_1 : UTF_8),
-        new String(stderr.bytes(), UTF_8),
-        Duration.ofNanos(System.nanoTime() - began),
-        stdout.isTruncated() || stderr.isTruncated());
+  }
+
+  private BoundedOutput capture(Process process, InputStream output) {
+    return BoundedOutput.of(output, command.outputLimitBytes(), process::isAlive);
   }
 
   private Process start(ProcessBuilder builder) throws CommandFailure {
@@ -104,7 +116,7 @@ record ProcessRun(Command command, String host, Duration deadline, Terminator te
 
   private static void forward(ReadableByteChannel source, WritableByteChannel channel)
       throws IOException {
-    var buffer = ByteBuffer.allocate(BoundedOutput.AT_ONCE_BYTES);
+    var buffer = ByteBuffer.allocate(StreamedOutput.AT_ONCE_BYTES);
     while (source.read(buffer) >= 0) {
       write(buffer.flip(), channel);
       buffer.clear();

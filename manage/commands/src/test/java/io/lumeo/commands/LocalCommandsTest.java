@@ -114,12 +114,38 @@ class LocalCommandsTest {
   @Test
   void aCommandThatIsLateIsEndedWithAllThatItStarted() throws Exception {
     var pids = folder.resolve("pids");
-    var script = "sleep 1000 & echo $! > %s; echo $$ >> %s; sleep 1000".formatted(pids, pids);
-    assertThatThrownBy(() -> here.run(Command.of("sh", "-c", script).within(Duration.ofSeconds(3))))
+    var script = "for _ in 1 2; do sleep 1000 & echo $!; done > %s; echo $$ >> %s; echo up; wait";
+    var command = Command.of("sh", "-c", script.formatted(pids, pids));
+    var process = new ProcessBuilder(command.arguments()).start();
+    assertThat(process.getInputStream().readNBytes(2)).asString(US_ASCII).isEqualTo("up");
+    var run =
+        new ProcessRun(
+            Command.of("sleep", "1000"), "h", Duration.ofSeconds(1), Terminator.BY_SIGNALS);
+    assertThatThrownBy(() -> run.finish(process, System.nanoTime()))
         .isInstanceOf(CommandFailure.TimedOut.class)
         .hasMessageContaining("sleep 1000")
-        .hasMessageContaining("3 s");
-    assertThat(Files.readAllLines(pids)).hasSize(2).noneMatch(LocalCommandsTest::isRunning);
+        .hasMessageContaining("1 s");
+    assertThat(Files.readAllLines(pids)).hasSize(3).noneMatch(LocalCommandsTest::isRunning);
+  }
+
+  @Test
+  void aSinkThatHasNotTakenAllMakesTheResultTruncated() throws Exception {
+    var pipe = Pipe.open();
+    try (var sink = pipe.sink();
+        var _ = pipe.source()) {
+      sink.configureBlocking(false);
+      while (sink.write(ByteBuffer.allocate(4096)) > 0) {
+        // until it is full
+      }
+      sink.configureBlocking(true);
+      var command = Command.of("head", "-c", "4096", "/dev/zero").to(sink);
+      var process = new ProcessBuilder(command.arguments()).start();
+      process.waitFor();
+      var run = new ProcessRun(command, "h", Duration.ofMillis(50), Terminator.BY_SIGNALS);
+      var result = run.finish(process, System.nanoTime());
+      assertThat(result.succeeded()).isTrue();
+      assertThat(result.truncated()).isTrue();
+    }
   }
 
   @Test
@@ -177,6 +203,7 @@ class LocalCommandsTest {
     var result = here.run(Command.of("sh", "-c", "sleep 1000 & echo $!"));
     var left = ProcessHandle.of(Long.parseLong(result.stdout().strip())).orElseThrow();
     assertThat(ProcessState.awaitGone(left, Duration.ZERO)).isFalse();
+    assertThat(result.truncated()).isFalse();
     left.destroyForcibly();
   }
 

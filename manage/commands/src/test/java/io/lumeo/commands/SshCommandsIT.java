@@ -133,16 +133,29 @@ class SshCommandsIT {
   @Test
   void oneThatHangsKeepsNoOtherFromBeingAnswered() throws Exception {
     var counted = folder.resolve("goes");
-    var before = Command.of("echo", "before").within(Duration.ofSeconds(3));
-    var hangs = Command.of("sleep", "1000").within(Duration.ofSeconds(3));
+    var hangs = Command.of("sleep", "1000").within(Duration.ofSeconds(1));
     var after = Command.of("sh", "-c", "echo once >> %s".formatted(counted));
     try (var box = box()) {
-      var asked = box.ahead(List.of(before, hangs, after.within(Duration.ofSeconds(3))));
+      var asked = box.ahead(List.of(hangs, after.within(Duration.ofSeconds(1))));
       assertThat(counted).doesNotExist();
-      assertThat(asked.run(before).stdout()).isEqualTo("before\n");
       assertThat(asked.run(after).succeeded()).isTrue();
       assertThat(Files.readAllLines(counted)).hasSize(1);
       assertThatThrownBy(() -> asked.run(hangs)).isInstanceOf(CommandFailure.TimedOut.class);
+    }
+  }
+
+  /// `exit` ends the batch with the status of `timeout`, at a known place.
+  @Test
+  void whatWasAnsweredBeforeABatchWasEndedIsKept() throws Exception {
+    var counted = folder.resolve("answers");
+    var before = Command.of("sh", "-c", "echo before | tee -a %s".formatted(counted));
+    var after = Command.of("sh", "-c", "echo after | tee -a %s".formatted(counted));
+    try (var box = box()) {
+      var asked = box.ahead(List.of(before, Command.of("exit", "124"), after));
+      assertThat(Files.readAllLines(counted)).containsExactly("before");
+      assertThat(asked.run(before).stdout()).isEqualTo("before\n");
+      assertThat(asked.run(after).stdout()).isEqualTo("after\n");
+      assertThat(Files.readAllLines(counted)).containsExactly("before", "after");
     }
   }
 
@@ -188,18 +201,29 @@ class SshCommandsIT {
     assertThat(back.toByteArray()).isEqualTo(bytes);
   }
 
+  /// It is found by its argument: it may be ended before it could write down its pid.
   @Test
   void oneThatIsLateIsEndedThere() throws Exception {
-    var pid = folder.resolve("late.pid");
+    var file = Files.createFile(folder.resolve("late")).toString();
+    var endless = Command.of("tail", "-f", file).within(Duration.ofSeconds(1));
+    var witness = new ProcessBuilder(endless.arguments()).start();
     try (var box = box()) {
-      var script = "echo $$ > %s; exec sleep 1000".formatted(pid);
-      assertThatThrownBy(
-              () -> box.run(Command.of("sh", "-c", script).within(Duration.ofSeconds(1))))
+      assertThatThrownBy(() -> box.run(endless))
           .isInstanceOf(CommandFailure.TimedOut.class)
           .hasMessageContaining("box");
+      await()
+          .atMost(Duration.ofMinutes(5))
+          .untilAsserted(() -> assertThat(processesWith(file)).containsExactly(witness.pid()));
+    } finally {
+      witness.destroyForcibly();
     }
-    var process = ProcessHandle.of(Long.parseLong(Files.readString(pid).strip()));
-    assertThat(process.filter(p -> !ProcessState.awaitGone(p, Duration.ofSeconds(5)))).isEmpty();
+  }
+
+  private static List<Long> processesWith(String argument) {
+    return ProcessHandle.allProcesses()
+        .filter(process -> process.info().commandLine().orElse("").contains(argument))
+        .map(ProcessHandle::pid)
+        .toList();
   }
 
   @Test

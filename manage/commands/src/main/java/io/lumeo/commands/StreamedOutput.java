@@ -1,0 +1,45 @@
+package io.lumeo.commands;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.WritableByteChannel;
+import java.time.Duration;
+
+/// Streams one output of a process to a sink. If the sink fails, the output is closed.
+final class StreamedOutput {
+  /// As much as a pipe holds.
+  static final int AT_ONCE_BYTES = 64 << 10;
+
+  private final Thread reader;
+
+  private StreamedOutput(Thread reader) {
+    this.reader = reader;
+  }
+
+  /// Begins to stream.
+  static StreamedOutput into(WritableByteChannel sink, InputStream output) {
+    // Not a virtual thread: reading a pipe would hold on to its carrier.
+    return new StreamedOutput(
+        Thread.ofPlatform().daemon().name("output of a command").start(() -> drain(output, sink)));
+  }
+
+  private static void drain(InputStream output, WritableByteChannel sink) {
+    var buffer = new byte[AT_ONCE_BYTES];
+    try (output) {
+      for (int read = output.read(buffer); read >= 0; read = output.read(buffer)) {
+        for (var rest = ByteBuffer.wrap(buffer, 0, read); rest.hasRemaining(); ) {
+          sink.write(rest);
+        }
+      }
+    } catch (IOException sinkFailed) {
+      // Its owner knows, and the process hears of it by its closed pipe.
+      return;
+    }
+  }
+
+  /// Waits at most so long until the sink has taken all or has failed, and says whether it has.
+  boolean awaitEnd(Duration atMost) throws InterruptedException {
+    return reader.join(atMost);
+  }
+}
