@@ -18,6 +18,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
 
 /// Serves block devices to NBD clients, over TCP and Unix sockets.
 ///
@@ -63,6 +64,7 @@ public final class NbdServer implements Closeable {
     private Limits limits = Limits.DEFAULT;
     private IntFunction<Buffer> memory = Buffer::new;
     private Workers readers = Resources.unlimitedReaders();
+    private LongSupplier clock = System::nanoTime;
 
     private Builder(Exports exports) {
       this.exports = exports;
@@ -99,11 +101,17 @@ public final class NbdServer implements Closeable {
       return this;
     }
 
+    /// Judges deadlines by this clock, which may be ahead of [System#nanoTime].
+    Builder clock(LongSupplier nanos) {
+      clock = nanos;
+      return this;
+    }
+
     /// Starts to serve.
     ///
     /// @throws IOException if it cannot listen on one of the addresses
     public NbdServer start() throws IOException {
-      var server = new NbdServer(exports, Resources.within(limits, memory, readers));
+      var server = new NbdServer(exports, Resources.within(limits, memory, readers, clock));
       try {
         for (var address : addresses) {
           server.listeners.add(Listener.open(address));

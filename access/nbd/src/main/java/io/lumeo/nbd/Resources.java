@@ -2,6 +2,7 @@ package io.lumeo.nbd;
 
 import java.time.Duration;
 import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
 
 /// What the connections of a server share.
 ///
@@ -43,7 +44,8 @@ record Resources(
   }
 
   /// @param memory makes a buffer of so many bytes, or throws
-  static Resources within(Limits limits, IntFunction<Buffer> memory, Workers readers) {
+  static Resources within(
+      Limits limits, IntFunction<Buffer> memory, Workers readers, LongSupplier clock) {
     long budget = Math.max(limits.bytes(), largestBuffer(limits));
     return new Resources(
         limits,
@@ -53,7 +55,7 @@ record Resources(
         new ByteBudget(LARGE_STREAMS_BYTES),
         readers,
         new Workers("nbd-worker", WORKERS),
-        new Watch(rest(limits)));
+        new Watch(rest(limits), clock));
   }
 
   /// What one request holds at most; it must fit into any limit, or it would wait for ever.

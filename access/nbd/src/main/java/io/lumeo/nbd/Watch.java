@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 
 /// The server's one clock: looks at every connection again and again, closes those that take too
 /// long, and relieves readers that wait for a device.
@@ -23,13 +24,17 @@ final class Watch implements AutoCloseable {
 
   private final Set<Watched> all = ConcurrentHashMap.newKeySet();
   private final long restNanos;
+  private final LongSupplier clock;
   private final Thread thread;
   private volatile boolean noticed;
   private volatile boolean resting;
   private volatile boolean closed;
 
   /// A watch that looks at least every `rest`.
-  Watch(Duration rest) {
+  ///
+  /// @param clock on the scale of [System#nanoTime]
+  Watch(Duration rest, LongSupplier clock) {
+    this.clock = clock;
     this.restNanos = rest.toNanos();
     this.thread = Thread.ofPlatform().daemon().name("nbd-watch").start(this::run);
   }
@@ -63,7 +68,7 @@ final class Watch implements AutoCloseable {
     while (!closed) {
       quietTicks = noticed ? 0 : quietTicks + 1;
       noticed = false;
-      long now = System.nanoTime();
+      long now = clock.getAsLong();
       for (var watched : all) {
         look(watched, now);
       }

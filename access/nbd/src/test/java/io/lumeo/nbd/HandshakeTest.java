@@ -23,6 +23,10 @@ class HandshakeTest {
           | Protocol.FLAG_SEND_CACHE
           | Protocol.FLAG_SEND_FAST_ZERO;
 
+  /// No stall is that long: only a test makes these pass.
+  private static final Limits A_DAY =
+      Limits.DEFAULT.withHandshake(Duration.ofDays(1)).withStall(Duration.ofDays(100));
+
   private ServerFixture server;
 
   @BeforeEach
@@ -175,21 +179,25 @@ class HandshakeTest {
 
   @Test
   void aHandshakeThatTakesTooLongIsCutOff() throws IOException {
-    var limits = Limits.DEFAULT.withHandshake(Duration.ofSeconds(1));
-    try (var hasty = ServerFixture.of(new MemoryDevice(4096), limits);
-        var client = RawClient.greeted(hasty.address())) {
+    try (var timed = ServerFixture.of(new MemoryDevice(4096), A_DAY);
+        var client = RawClient.greeted(timed.address())) {
+      timed.pass(Duration.ofHours(23));
+      assertThat(client.option(Protocol.OPT_LIST).getLast().type()).isEqualTo(Protocol.REP_ACK);
+      timed.pass(Duration.ofHours(1));
       client.assertHungUp();
     }
   }
 
   @Test
   void theHandshakeDeadlineDoesNotEndAnIdleConnection() throws IOException {
-    var limits = Limits.DEFAULT.withHandshake(Duration.ofSeconds(2));
-    try (var hasty = ServerFixture.of(new MemoryDevice(4096), limits);
-        var client = hasty.simple();
-        var slow = RawClient.greeted(hasty.address())) {
-      slow.assertHungUp(); // a later deadline than the other's has passed
-      client.request(Command.FLUSH, 0, 1, 0, 0);
+    try (var timed = ServerFixture.of(new MemoryDevice(4096), A_DAY);
+        var client = timed.simple();
+        var slow = RawClient.greeted(timed.address())) {
+      client.request(Command.FLUSH, 0, 1, 0, 0); // once answered, the server is past the handshake
+      assertThat(client.simpleReply().error()).isZero();
+      timed.pass(Duration.ofDays(1));
+      slow.assertHungUp();
+      client.request(Command.FLUSH, 0, 2, 0, 0);
       assertThat(client.simpleReply().error()).isZero();
     }
   }

@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
@@ -22,6 +23,9 @@ final class ServerFixture implements AutoCloseable {
   final TestExports exports;
   final NbdServer server;
 
+  private final AtomicLong aheadNanos = new AtomicLong();
+  private final AtomicLong rounds = new AtomicLong();
+
   private ServerFixture(
       BlockDevice device, Limits limits, IntFunction<Buffer> memory, Workers readers)
       throws IOException {
@@ -33,6 +37,7 @@ final class ServerFixture implements AutoCloseable {
             .limits(limits)
             .memory(memory)
             .readers(readers)
+            .clock(this::beginRound)
             .start();
   }
 
@@ -75,6 +80,18 @@ final class ServerFixture implements AutoCloseable {
       }
       LockSupport.parkNanos(LOOK_AGAIN_NANOS); // spinning would take the server's processor
     }
+  }
+
+  /// Puts the server's clock forward, and waits until it has judged every connection by that.
+  void pass(Duration time) {
+    aheadNanos.addAndGet(time.toNanos());
+    long before = rounds.get();
+    await(_ -> rounds.get() >= before + 2);
+  }
+
+  private long beginRound() {
+    rounds.incrementAndGet();
+    return System.nanoTime() + aheadNanos.get();
   }
 
   @Override

@@ -19,9 +19,11 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -40,6 +42,7 @@ class ProviderTest {
   private final SecureRandom random = new SecureRandom();
   private OpenIdProvider other;
   private @Nullable Path authority;
+  private InstantSource time = InstantSource.system();
   private Duration late = Duration.ZERO;
   private Provider provider;
 
@@ -67,7 +70,7 @@ class ProviderTest {
             authority,
             List.of("profile", "openid"),
             groups);
-    return new Provider(client, () -> Instant.now().plus(late), patience);
+    return new Provider(client, () -> time.instant().plus(late), patience);
   }
 
   /// Goes where the browser is sent, and brings back what it is given.
@@ -261,15 +264,37 @@ class ProviderTest {
     assertThatThrownBy(this::logIn).isInstanceOf(Unavailable.class).hasMessageContaining(why);
   }
 
+  /// A request that is given up may never arrive, so the provider's count says nothing here.
   @Test
   void aProviderThatHangsHoldsUpOnlyTheFirst() {
+    time = InstantSource.fixed(Instant.now());
     other.hangs();
-    provider = provider("groups", Duration.ofSeconds(2));
-    assertUnavailable("has not answered within 2000 ms");
-    assertUnavailable("has not answered within 2000 ms");
+    provider = provider("groups", Duration.ofMillis(300));
+    var first = timeoutOfALogIn();
+    assertThat(timeoutOfALogIn()).isSameAs(first);
+    late = Duration.ofSeconds(5);
+    assertThat(timeoutOfALogIn()).isNotSameAs(first);
+  }
+
+  private Throwable timeoutOfALogIn() {
+    return assertThatThrownBy(this::logIn)
+        .isInstanceOf(Unavailable.class)
+        .hasMessageContaining("has not answered within 300 ms")
+        .rootCause()
+        .isInstanceOf(TimeoutException.class)
+        .actual();
+  }
+
+  @Test
+  void aProviderThatFailedIsNotAskedForFiveSeconds() {
+    time = InstantSource.fixed(Instant.now());
+    other.babbles(OpenIdProvider.DISCOVERY, "down");
+    assertUnavailable("something else than JSON");
+    late = Duration.ofMillis(4999);
+    assertUnavailable("something else than JSON");
     assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(1);
     late = Duration.ofSeconds(5);
-    assertUnavailable("has not answered within 2000 ms");
+    assertUnavailable("something else than JSON");
     assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(2);
   }
 

@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
@@ -40,6 +41,7 @@ final class HttpSender {
   private final Duration deadline;
   private final Supplier<SSLSocketFactory> tls;
   private final Resolver resolver;
+  private final Consumer<Thread> starter;
 
   /// Finds the addresses of a name.
   interface Resolver {
@@ -49,6 +51,17 @@ final class HttpSender {
   /// @param tls asked for when it is first needed: to read whom this machine trusts takes a while
   HttpSender(
       AddressRule rule, Duration deadline, Supplier<SSLSocketFactory> tls, Resolver resolver) {
+    this(rule, deadline, tls, resolver, Thread::start);
+  }
+
+  /// @param starter starts the thread of an exchange; the deadline runs from when it returns
+  HttpSender(
+      AddressRule rule,
+      Duration deadline,
+      Supplier<SSLSocketFactory> tls,
+      Resolver resolver,
+      Consumer<Thread> starter) {
+    this.starter = starter;
     this.rule = rule;
     this.deadline = deadline;
     this.tls = tls;
@@ -73,7 +86,7 @@ final class HttpSender {
     var target = Target.of(address);
     var request = request(target, headers, body);
     var exchange = new FutureTask<>(() -> exchange(target, request));
-    Thread.ofVirtual().name("alert to " + target.place()).start(exchange);
+    starter.accept(Thread.ofVirtual().name("alert to " + target.place()).unstarted(exchange));
     try {
       judge(target, exchange.get(deadline.toMillis(), TimeUnit.MILLISECONDS));
     } catch (TimeoutException e) {
@@ -125,7 +138,7 @@ final class HttpSender {
       var socket = new Socket();
       try {
         socket.connect(
-            new InetSocketAddress(address, target.port()), Math.toIntExact(deadline.toMillis()));
+            new InetSocketAddress(address, target.port())); // interrupted at the deadline
         return socket;
       } catch (IOException e) {
         socket.close();

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLSocketFactory;
 import org.junit.jupiter.api.Test;
@@ -191,12 +192,27 @@ class HttpSenderTest {
   @Test
   void aReceiverThatNeverAnswersIsLeftAtTheDeadline() throws Exception {
     try (var silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
-      var sender = HttpSender.within(Duration.ofMillis(300), AddressRule.ANY);
+      var received =
+          new FutureTask<>(() -> {
+            var connection = silent.accept();
+            readHead(connection);
+            return connection;
+          });
+      var sender =
+          new HttpSender(
+              AddressRule.ANY,
+              Duration.ofMillis(300),
+              () -> (SSLSocketFactory) SSLSocketFactory.getDefault(),
+              InetAddress::getAllByName,
+              exchange -> {
+                exchange.start();
+                received.run();
+              });
       assertThatThrownBy(() -> sender.post(at(silent), Map.of(), BODY))
           .isInstanceOf(DeliveryFailure.class)
           .hasMessageContaining("did not answer within 300 ms");
-      try (var connection = silent.accept()) {
-        assertThat(connection.getInputStream().readAllBytes()).isNotEmpty();
+      try (var connection = received.get()) {
+        assertThat(connection.getInputStream().read()).as("the sender has hung up").isEqualTo(-1);
       }
     }
   }
@@ -216,6 +232,10 @@ class HttpSenderTest {
                 asker.complete(Thread.currentThread());
                 awaitUninterruptibly(answers);
                 return new InetAddress[] {InetAddress.getLoopbackAddress()};
+              },
+              exchange -> {
+                exchange.start();
+                asker.join();
               });
       assertThatThrownBy(() -> sender.post(receiver.at("/x"), Map.of(), BODY))
           .hasMessageContaining("did not answer within 100 ms");
