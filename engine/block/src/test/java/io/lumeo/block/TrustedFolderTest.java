@@ -62,6 +62,27 @@ class TrustedFolderTest {
   }
 
   @Test
+  void namesAreListedInOrderAndLinksAmongThem() throws IOException {
+    Files.createSymbolicLink(pool.resolve("link"), secret);
+    try (var folder = TrustedFolder.open(pool)) {
+      folder.write("z", new byte[1], TrustedFolder.PRIVATE);
+      folder.write("a", new byte[1], TrustedFolder.PRIVATE);
+      assertThat(folder.names()).containsExactly("a", "link", "z");
+    }
+  }
+
+  @Test
+  void ordersAreReadOnlyFromAFileThatNobodyElseCanHaveWritten() throws IOException {
+    try (var folder = TrustedFolder.open(pool)) {
+      folder.write("file", "text".getBytes(UTF_8), TrustedFolder.PRIVATE);
+      assertThat(folder.readOwn("file", 4)).asString(UTF_8).isEqualTo("text");
+      assertThatThrownBy(() -> folder.readOwn("file", 3)).hasMessageContaining("more than 3 bytes");
+      Files.setAttribute(file, "unix:uid", STRANGER);
+      assertThatThrownBy(() -> folder.readOwn("file", 4)).isInstanceOf(StorageException.class);
+    }
+  }
+
+  @Test
   void aThreadThatIsInterruptedCanStillTidyUp() throws IOException {
     Thread.currentThread().interrupt();
     try (var folder = TrustedFolder.open(pool)) {

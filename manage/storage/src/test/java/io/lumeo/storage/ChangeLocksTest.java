@@ -39,6 +39,24 @@ class ChangeLocksTest {
   }
 
   @Test
+  void aLockThatCannotBeMadeSaysWhereAndLeavesNobodyWaiting() throws Exception {
+    var obstacle = Files.createFile(folder.resolve("locks"));
+    var locks = new ChangeLocks(obstacle);
+    assertThatThrownBy(() -> locks.takeIfFree("u", "pool p"))
+        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .hasMessageStartingWith("cannot lock pool p by " + obstacle.resolve("u.lock"));
+    Files.delete(obstacle);
+    var another =
+        new FutureTask<>(() -> {
+          try (var _ = locks.takeIfFree("u", "pool p").orElseThrow()) {
+            return locks.known();
+          }
+        });
+    Thread.ofVirtual().start(another);
+    assertThat(another.get()).containsExactly("u");
+  }
+
+  @Test
   void anotherWriterIsRefusedByItsNumberAndAnotherPoolIsFree() throws StorageFailure {
     try (var _ = new ChangeLocks(folder).take("u", "pool p")) {
       assertThatThrownBy(() -> new ChangeLocks(folder, Duration.ZERO).take("u", "pool p"))

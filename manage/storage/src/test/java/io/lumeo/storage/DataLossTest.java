@@ -19,6 +19,12 @@ class DataLossTest {
         Map.of(
             new Change.Trash("v", Duration.ofDays(7)),
             "v goes into the trash and nobody can use it there",
+            new Change.Delete("v", false),
+            "v is lost for good",
+            new Change.ShrinkVolume("v", 1 << 30),
+            "what v holds beyond %s is lost".formatted(Words.bytes(1 << 30)),
+            new Change.SendPoolMessage("p", "DELETE 7"),
+            "the thin device that 'DELETE 7' names is lost for good",
             new Change.Purge("v"),
             "v is lost for good",
             new Change.RollBack("v", "s", true, null),
@@ -35,6 +41,7 @@ class DataLossTest {
   @Test
   void whatOnlyAddsOrCanBeTakenBackTakesNothingAway() {
     assertThat(DataLoss.of(new Change.Lock("v"), GONE)).isEmpty();
+    assertThat(DataLoss.of(new Change.SendPoolMessage("p", "create_thin 7"), GONE)).isEmpty();
     assertThat(DataLoss.of(new Change.Trim("v"), GONE)).isEmpty();
   }
 

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.storage.Inspection.Verdict;
+import io.lumeo.storage.PoolTraits.Sharing;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -112,6 +114,50 @@ class InventoryTest {
     assertThat(polled.volume("v-1").orElseThrow().data()).isEqualTo(new Usage(80, 70));
     assertThat(polled.pools()).contains(GROUP);
     assertThat(polled.volumes()).contains(SNAPSHOT, ORPHAN);
+  }
+
+  @Test
+  void spaceThatPoolsShareCountsOnce() {
+    var pools =
+        List.of(
+            sharing("own", Sharing.NOTHING, new Usage(100, 10)),
+            sharing("a", Sharing.FREE_SPACE, new Usage(1200, 200)),
+            sharing("b", Sharing.FREE_SPACE, new Usage(1300, 400)),
+            sharing("namespace", Sharing.ALL_SPACE, new Usage(1200, 200)),
+            THIN_POOL);
+    var inventory = new Inventory("here", Instant.EPOCH, pools, List.of(), List.of(), List.of());
+    assertThat(inventory.outermostPools()).extracting(Pool::name).containsExactly("own", "a", "b");
+    assertThat(inventory.space()).isEqualTo(new Usage(610 + 90 + 1000, 610));
+  }
+
+  private static Pool sharing(String name, Sharing sharing, Usage data) {
+    var traits = Records.with(GROUP.traits(), "sharing", sharing);
+    return Records.with(pool(name, name, null), Map.of("traits", traits, "data", data));
+  }
+
+  @Test
+  void volumesTakeTheSpaceOfTheirPoolUnlessItNamesAnother() {
+    assertThat(INVENTORY.dataPool("pool0")).contains(THIN_POOL);
+    assertThat(INVENTORY.drawingFrom(THIN_POOL)).containsExactly(VOLUME, SNAPSHOT, ORPHAN);
+    assertThat(INVENTORY.drawingFrom(GROUP)).isEmpty();
+    var names = Records.with(GROUP, "traits", Records.with(GROUP.traits(), "dataPool", "p-1"));
+    assertThat(Records.with(INVENTORY, "pools", List.of(names, THIN_POOL)).dataPool("vg0"))
+        .contains(THIN_POOL);
+  }
+
+  @Test
+  void snapshotsAreNamedByTheTimeInUtc() {
+    var now = Instant.parse("2026-03-01T12:00:05Z");
+    assertThat(INVENTORY.snapshotName(VOLUME, now)).isEqualTo("web-20260301T120005Z");
+    assertThat(INVENTORY.safetyName(VOLUME, now)).isEqualTo("web-before-restore-20260301T120005Z");
+  }
+
+  @Test
+  void aLossNamesAVolumeInTheTrashAsItWasCalled() {
+    var tags = new TreeSet<>(Set.of(OwnTags.trash("web")));
+    var trashed = volume("t-1", "trash-1", Volume.Kind.THIN, null).withTags(tags);
+    assertThat(DataLoss.of(new Change.Purge("t-1"), names(trashed).inventory()))
+        .contains("vg0/web is lost for good");
   }
 
   @Test
