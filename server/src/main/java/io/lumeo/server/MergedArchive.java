@@ -24,7 +24,7 @@ import java.util.zip.ZipOutputStream;
 ///
 /// Each search for a service, or for a class that is not there, opens every archive of the class
 /// path, and BoringSSL is unpacked at each start. With seventy archives that is a sixth of a list's
-/// time.
+/// time. Its classes get [plain calls][PlainCalls] in place of code that each start would generate.
 ///
 /// The result depends only on the archives, and has the time of the newest: an AOT cache is good
 /// only while its class path keeps its sizes and times.
@@ -91,7 +91,8 @@ final class MergedArchive {
   private void write(Path file) throws IOException {
     try (var archive = new ZipOutputStream(new BufferedOutputStream(Files.newOutputStream(file)))) {
       for (var each : entries.entrySet()) {
-        var bytes = each.getValue();
+        var isClass = each.getKey().endsWith(".class");
+        var bytes = isClass ? PlainCalls.in(each.getValue()) : each.getValue();
         var crc = new CRC32();
         crc.update(bytes);
         var entry = new ZipEntry(each.getKey());

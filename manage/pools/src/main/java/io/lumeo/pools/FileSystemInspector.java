@@ -11,11 +11,16 @@ import java.io.IOException;
 /// A [VolumeInspector] that may also look into the volumes of a pool that nobody serves.
 @FunctionalInterface
 public interface FileSystemInspector extends VolumeInspector {
-  /// Nobody looks into any.
+  /// Nobody looks into any. No lambda, for the reason that [Serving#NOBODY] is none.
   FileSystemInspector NONE =
-      (_, _, _, _) -> {
-        throw new StorageFailure.Unsupported(
-            "no host looks into the volumes of this pool; mount the snapshot with 'lumeo volume mount' and look yourself");
+      new FileSystemInspector() {
+        @Override
+        public Inspection inspect(
+            String inspection, String address, InspectionRequest request, Progress progress)
+            throws StorageFailure {
+          throw new StorageFailure.Unsupported(
+              "no host looks into the volumes of this pool; mount the snapshot with 'lumeo volume mount' and look yourself");
+        }
       };
 
   /// Looks into a volume that has no address. By default that is refused.

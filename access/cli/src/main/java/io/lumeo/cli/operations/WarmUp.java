@@ -12,12 +12,14 @@ import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.commands.LocalCommands;
+import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -46,6 +48,12 @@ public final class WarmUp {
             folder.resolve("none.yaml"),
             folder.resolve("state"),
             new Connections() {
+              @Override
+              public List<HostSettings> foundSystems() {
+                HostSettings.onThisHost(); // to look is part of it; what is found is not rehearsed
+                return List.of();
+              }
+
               @Override
               public Commands local(boolean sudo) {
                 return host;
