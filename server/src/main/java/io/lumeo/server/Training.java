@@ -162,9 +162,13 @@ final class Training {
   }
 
   static Console silent() {
+    return printingTo(new PrintWriter(Writer.nullWriter()));
+  }
+
+  static Console printingTo(PrintWriter out) {
     return new Console(
         new BufferedReader(Reader.nullReader()),
-        new PrintWriter(Writer.nullWriter()),
+        out,
         new PrintWriter(System.err, true, StandardCharsets.UTF_8),
         () -> false,
         "lumeo");

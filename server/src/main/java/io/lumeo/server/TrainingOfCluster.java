@@ -57,6 +57,7 @@ final class TrainingOfCluster {
           new AdminRequest.Submit(
               uuid, new VolumeChange.Create(uuid, "trained", 1 << 20, options, new TreeSet<>())));
       use(cluster.nbdSocket(1));
+      TrainingOfBuckets.prepare(layout);
       Training.inAnotherJvm(lists, layout.folder().path());
       cluster.stop("datanode-1");
       cluster.start("datanode-1");

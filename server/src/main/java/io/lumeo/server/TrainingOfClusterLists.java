@@ -35,6 +35,7 @@ final class TrainingOfClusterLists {
         .commands(Training.silent(), "volume list", "snapshot list", "forecast", "cluster status");
     WarmUp.in(Path.of(arguments[0]))
         .commandsOnState(Training.silent(), "forecast", "policy list", "audit list", "alerts list");
+    TrainingOfBuckets.list(Path.of(arguments[0]));
     Main.main(new String[] {"ls", "--dir", arguments[0]});
   }
 }

@@ -84,8 +84,11 @@ public class PoolLocation {
     return Files.exists(folder.resolve("admin/masters")) && !holdsPool(folder);
   }
 
-  /// Refuses [a cluster's folder][#holdsCluster]. A pool made there would hide the cluster.
-  public static void refuseCluster(Path folder) throws StorageException {
+  /// Refuses [a cluster's folder][#holdsCluster], also as the working folder that lacks the default
+  /// directory. A pool made there would hide the cluster.
+  public static void refuseCluster(Path directory) throws StorageException {
+    boolean isLacking = directory.equals(Path.of(DEFAULT_DIRECTORY)) && Files.notExists(directory);
+    var folder = isLacking ? Path.of(".") : directory;
     if (holdsCluster(folder)) {
       throw new StorageException.InvalidArgument(
           "%1$s is the folder of a cluster, and this command is for a pool in a folder of its own; name such a folder, or see 'lumeo cluster status --dir %1$s'"
@@ -105,13 +108,10 @@ public class PoolLocation {
     return directory;
   }
 
-  /// Refuses a cluster where a pool must be there already: in the directory, or in the working
-  /// folder if that lacks the default directory.
+  /// The same for its directory, if it has one.
   public void refuseCluster() throws IOException {
     if (isDirectory()) {
-      boolean isLacking =
-          directory().equals(Path.of(DEFAULT_DIRECTORY)) && Files.notExists(directory());
-      refuseCluster(isLacking ? Path.of(".") : directory());
+      refuseCluster(directory());
     }
   }
 

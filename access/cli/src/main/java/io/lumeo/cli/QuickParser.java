@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.TypeConversionException;
@@ -90,16 +91,16 @@ final class QuickParser implements Callable<Integer> {
         || (single instanceof Class<?> known && known.isEnum());
   }
 
-  /// Runs the command, and returns its exit code.
+  /// Runs the command, and returns its exit code. An [Error] is wrapped, so that it is told as any
+  /// failure is.
   @Override
   public Integer call() throws Exception {
     try {
       return method.invoke(command, parameters) instanceof Integer exitCode ? exitCode : 0;
     } catch (InvocationTargetException e) {
-      if (e.getCause() instanceof Error error) {
-        throw error;
-      }
-      throw e.getCause() instanceof Exception failure ? failure : e;
+      throw e.getCause() instanceof Exception failure
+          ? failure
+          : new ExecutionException(e.getCause());
     }
   }
 

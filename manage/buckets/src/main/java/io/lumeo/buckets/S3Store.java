@@ -16,6 +16,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodySubscribers;
+import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.cert.CertificateException;
@@ -33,6 +34,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManager;
 import javax.xml.stream.XMLStreamException;
 
 /// An [ObjectStore] in a bucket of any S3. Every request is idempotent, so one that fails for a
@@ -76,8 +81,23 @@ public final class S3Store implements ObjectStore, AutoCloseable {
     bucketUrl = variables.urlOf(place.bucket());
     var client =
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECTING);
-    variables.trust().ifPresent(client::sslContext);
+    if (bucketUrl.startsWith("https:")) {
+      variables.trust().ifPresent(client::sslContext);
+    } else {
+      client.sslContext(trustingNobody()).sslParameters(new SSLParameters());
+    }
     http = client.build();
+  }
+
+  /// The HTTP client wants one even without TLS, and would read the system's authorities for it.
+  private static SSLContext trustingNobody() {
+    try {
+      var context = SSLContext.getInstance("TLS");
+      context.init(new KeyManager[0], new TrustManager[0], null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   /// A client with the endpoint, region and key of the `AWS_*` variables. Nothing is sent yet.

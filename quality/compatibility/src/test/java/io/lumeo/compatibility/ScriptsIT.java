@@ -170,6 +170,9 @@ class ScriptsIT {
 
     assertThat(run(lumeo, root(), "cluster", "nodes").stdout()).contains("/cluster-lists-25");
     assertThat(run(lumeo, root(), "client", "list").stdout()).contains("/cluster-lists-25");
+    assertThat(run(lumeo, root(), "bucket", "list", "s3://b").stdout())
+        .contains("/cluster-lists-25")
+        .doesNotContain("TieredStopAtLevel=4");
     assertThat(run(lumeo, root(), "ls", "--dir", cluster).stdout()).contains("/cluster-lists-25");
     assertThat(run(lumeo, root(), "ls", cluster + ":").stdout()).contains("/cluster-lists-25");
     var hosts = Files.writeString(scratch.resolve("hosts.yaml"), "hosts: [{kind: lumeofs}]");
@@ -184,13 +187,17 @@ class ScriptsIT {
     program(jdk("root/opt/jdk-25", "25.0.1+8").resolve("bin/java"), "echo \"$*\"");
     var lumeo = installed();
     var merged = Files.createFile(scratch.resolve("lumeo/lists.jar"));
-    assertThat(run(lumeo, root(), "ls").stdout()).contains("/lists.jar ");
+    assertThat(run(lumeo, root(), "ls").stdout())
+        .contains("/lists.jar ")
+        .doesNotContain("lists.syntax");
+    Files.createFile(scratch.resolve("lumeo/lists.syntax"));
+    assertThat(run(lumeo, root(), "ls").stdout()).contains("/lists.syntax ");
 
     Files.setLastModifiedTime(merged, FileTime.fromMillis(0));
 
     assertThat(run(lumeo, root(), "ls").stdout())
         .contains("/server.jar ")
-        .doesNotContain("lists.jar");
+        .doesNotContain("lists.jar", "lists.syntax");
   }
 
   @ParameterizedTest

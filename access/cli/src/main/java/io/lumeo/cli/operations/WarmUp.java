@@ -80,6 +80,11 @@ public final class WarmUp {
     return new WarmUp(directory, Map.of("LUMEO_DIR", directory.toString()));
   }
 
+  /// Begins one whose commands have these environment variables.
+  public static WarmUp with(Map<String, String> variables, Path directory) throws IOException {
+    return new WarmUp(directory, variables);
+  }
+
   /// Gives commands about the recorded host.
   public void commands(Console console, String... commands) throws IOException {
     for (var command : commands) {

@@ -2,7 +2,6 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.block.TrustedFolder;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.Size;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.Serving;
@@ -33,9 +32,7 @@ final class PoolCreate implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    if (change.isDirectory()) {
-      PoolLocation.refuseCluster(change.directory());
-    }
+    change.refuseCluster();
     var files = change.files();
     var format = options.format(files);
     var plan = new NewPool(files, format);
