@@ -79,7 +79,7 @@ class FullStateDiskTest {
               LOCAL + "/snapshots",
               "{\"name\": \"%s\", \"origin\": \"vol0\"}".formatted(name));
           var volumes = server.volumes().volumes();
-          var uuid = volumes.uuid(volumes.get(name)).toString();
+          var uuid = volumes.uuid(volumes.get(name));
           assertThat(api.list("/audit?verb=snapshot.create&text=" + uuid))
               .extracting(line -> String.valueOf(line.get("after")))
               .singleElement()

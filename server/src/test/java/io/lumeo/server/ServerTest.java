@@ -136,7 +136,7 @@ class ServerTest {
         var taken = here.volumes().volumes().createSnapshot(name, "db", Set.of());
         var wanted =
             new CopyRequest(
-                here.volumes().volumes().uuid(taken).toString(),
+                here.volumes().volumes().uuid(taken),
                 pool,
                 name,
                 Collections.emptySortedSet(),

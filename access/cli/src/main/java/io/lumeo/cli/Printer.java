@@ -1,8 +1,11 @@
 package io.lumeo.cli;
 
+import io.lumeo.block.IsoInstant;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,6 +24,9 @@ public final class Printer {
 
   /// Control characters (8-bit ones too), bidirectional overrides and Unicode line breaks.
   private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\n\t]]");
+
+  /// Spaces between columns.
+  private static final int GAP = 2;
 
   private final PrintWriter out;
   private final OutputFormat format;
@@ -64,47 +70,65 @@ public final class Printer {
   public <T> void table(List<T> items, List<Column<T>> all) {
     var columns =
         all.stream().filter(column -> format == OutputFormat.WIDE || !column.wide()).toList();
-    var rows = new ArrayList<List<String>>();
-    rows.add(columns.stream().map(Column::title).toList());
-    for (var item : items) {
-      var row = new ArrayList<String>(columns.size());
-      for (var column : columns) {
-        row.add(cell(column.value().apply(item)));
-      }
-      rows.add(row);
+    var cells = new ArrayList<Cells>();
+    int width = 0;
+    for (var column : columns) {
+      cells.add(new Cells(column, items));
+      width += cells.getLast().width + GAP;
     }
-    var widths = widths(rows);
+    var blank = " ".repeat(width).toCharArray();
     var text = new StringBuilder(); // one write, not one for each line
-    for (var row : rows) {
-      text.append(line(row, columns, widths)).append(System.lineSeparator());
+    for (int row = 0; row <= items.size(); row++) {
+      text.append(line(cells, row, blank.clone())).append(System.lineSeparator());
     }
     out.print(text);
     out.flush();
   }
 
-  private static <T> String line(List<String> row, List<Column<T>> columns, int[] widths) {
-    var line = new StringBuilder();
-    for (int i = 0; i < widths.length; i++) {
-      var cell = row.get(i);
-      int padding = widths[i] - cell.length();
-      int before = columns.get(i).right() ? padding : 0;
-      line.repeat(' ', before).append(cell).repeat(' ', padding - before + 2);
+  private static String line(List<Cells> columns, int row, char[] line) {
+    int begin = 0;
+    for (var column : columns) {
+      var cell = column.texts[row];
+      int padding = column.right ? column.width - cell.length() : 0;
+      cell.getChars(0, cell.length(), line, begin + padding);
+      begin += column.width + GAP;
     }
-    return line.toString().stripTrailing();
+    return new String(line).stripTrailing();
   }
 
-  private static int[] widths(List<List<String>> rows) {
-    var widths = new int[rows.getFirst().size()];
-    for (var row : rows) {
-      for (int i = 0; i < widths.length; i++) {
-        widths[i] = Math.max(widths[i], row.get(i).length());
+  /// What a column shows: its title, and a cell for each item.
+  private static final class Cells {
+    final String[] texts;
+    final boolean right;
+    int width;
+
+    <T> Cells(Column<T> column, List<T> items) {
+      right = column.right();
+      texts = new String[items.size() + 1];
+      texts[0] = column.title();
+      width = column.title().length();
+      int row = 1;
+      for (var item : items) {
+        put(row++, column.value().apply(item));
       }
     }
-    return widths;
-  }
 
-  private static String cell(@Nullable Object value) {
-    return value == null || value.equals("") ? "-" : oneLine(value.toString());
+    private void put(int row, @Nullable Object value) {
+      var text = text(value);
+      if (row > 1 && text.equals(texts[row - 1])) { // as most in a long table are
+        texts[row] = text;
+      } else {
+        texts[row] = oneLine(text);
+        width = Math.max(width, texts[row].length());
+      }
+    }
+
+    private static String text(@Nullable Object value) {
+      if (value instanceof Instant instant) {
+        return IsoInstant.format(instant);
+      }
+      return value == null || value.equals("") ? "-" : value.toString();
+    }
   }
 
   /// One thing: a line for every field, sizes with their unit.
@@ -191,15 +215,14 @@ public final class Printer {
   /// Without characters that a terminal would obey: names and messages come from hosts. Line feeds
   /// and tabs stay.
   public static String plain(String text) {
-    return isPrintableAscii(text)
-        ? text
-        : CONTROL.matcher(text.replace("\r\n", "\n")).replaceAll("?");
+    return isPlainAscii(text) ? text : CONTROL.matcher(text.replace("\r\n", "\n")).replaceAll("?");
   }
 
-  /// Nearly every cell of a table is, and the pattern is slow.
-  private static boolean isPrintableAscii(String text) {
-    for (int i = 0; i < text.length(); i++) {
-      if (text.charAt(i) < ' ' || text.charAt(i) > '~') {
+  /// Whether it has only printable ASCII and line feeds. Nearly every text has, and the pattern is
+  /// slow.
+  private static boolean isPlainAscii(String text) {
+    for (byte character : text.getBytes(StandardCharsets.UTF_8)) { // beyond ASCII it is negative
+      if (character > '~' || (character < ' ' && character != '\n')) {
         return false;
       }
     }
@@ -208,12 +231,15 @@ public final class Printer {
 
   /// The same on one line.
   public static String oneLine(String text) {
-    return isPrintableAscii(text) ? text : plain(text).replace('\n', '?').replace('\t', '?');
+    return plain(text).replace('\n', '?').replace('\t', '?');
   }
 
   /// JSON or YAML of the same meaning, in which such characters are escaped. Both have them only
   /// within quotes.
   private static String escaped(String document) {
+    if (isPlainAscii(document)) {
+      return document;
+    }
     return CONTROL
         .matcher(document)
         .replaceAll(found ->

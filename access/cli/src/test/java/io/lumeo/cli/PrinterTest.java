@@ -8,6 +8,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -55,6 +56,28 @@ class PrinterTest {
   void noValueForgesALine(OutputFormat format) {
     assertThat(printed(format, HOSTILE).lines())
         .hasSameSizeAs(printed(format, "eve").lines().toList());
+  }
+
+  @Test
+  void aTableIsAsWideAsWhatItShowsAndARepeatedCellIsAsHarmlessAsTheFirst() {
+    var text = new StringWriter();
+    var at = Instant.parse("2026-01-02T03:04:00Z");
+    new Printer(new PrintWriter(text), OutputFormat.TABLE)
+        .table(
+            List.of("a\r\nb\tcd", "a\r\nb\tcd", "", "x", "x"),
+            List.<Printer.Column<String>>of(
+                Printer.Column.text("NAME", name -> name),
+                Printer.Column.number("SIZE", String::length),
+                Printer.Column.text("AT", name -> name.equals("x") ? at : null)));
+
+    assertThat(text.toString().lines())
+        .containsExactly(
+            "NAME    SIZE  AT",
+            "a?b?cd     7  -",
+            "a?b?cd     7  -",
+            "-          0  -",
+            "x          1  2026-01-02T03:04:00Z",
+            "x          1  2026-01-02T03:04:00Z");
   }
 
   @Test

@@ -129,7 +129,7 @@ class RestServerTest {
   }
 
   private String uuid(String name) throws IOException {
-    return local.volumes().uuid(local.volumes().get(name)).toString();
+    return local.volumes().uuid(local.volumes().get(name));
   }
 
   private Change volume(String name) throws IOException {

@@ -1,5 +1,6 @@
 package io.lumeo.thin;
 
+import io.lumeo.block.IsoInstant;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
 import java.io.Closeable;
@@ -69,6 +70,8 @@ final class Catalogue implements Closeable {
 
   /// Where the record begins in a line: after the checksum and a space.
   private static final int RECORD = 9;
+
+  private static final char[] HEX_DIGITS = "0123456789abcdef".toCharArray();
 
   /// Lines of history beyond which the file is written anew, when they are also more than the
   /// living entries.
@@ -167,7 +170,7 @@ final class Catalogue implements Closeable {
   }
 
   private static UUID uuidOf(String text) {
-    return UUID.nameUUIDFromBytes(("lumeo pool " + text).getBytes(StandardCharsets.UTF_8));
+    return UUID.fromString(NameUuid.of("lumeo pool " + text));
   }
 
   /// Reads the catalogue; a missing one is empty.
@@ -205,10 +208,7 @@ final class Catalogue implements Closeable {
   private void load(byte[] content) throws StorageException {
     int damaged = 0;
     for (int begin = 0, next; begin < content.length; begin = next) {
-      int stop = begin;
-      while (stop < content.length && content[stop] != '\n') {
-        stop++;
-      }
+      int stop = endOfLine(content, begin);
       next = stop + 1;
       note = null; // it counts only as the last line
       if (stop == content.length || !isWhole(content, begin, stop)) {
@@ -231,14 +231,27 @@ final class Catalogue implements Closeable {
     }
   }
 
+  private static int endOfLine(byte[] content, int begin) {
+    int end = begin;
+    while (end < content.length && content[end] != '\n') {
+      end++;
+    }
+    return end;
+  }
+
   private static boolean isWhole(byte[] content, int begin, int end) {
     if (end - begin <= RECORD || content[begin + RECORD - 1] != ' ') {
       return false;
     }
     var crc = new CRC32C();
     crc.update(content, begin + RECORD, end - begin - RECORD);
-    var stored = new String(content, begin, RECORD - 1, StandardCharsets.ISO_8859_1);
-    return stored.equals(HexFormat.of().toHexDigits(crc.getValue(), RECORD - 1));
+    long checksum = crc.getValue();
+    for (int i = begin + RECORD - 2; i >= begin; i--, checksum >>= 4) {
+      if (content[i] != HEX_DIGITS[(int) checksum & 0xf]) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /// A file whose first line is not ours is foreign, unless it is the beginning of ours.
@@ -853,18 +866,16 @@ final class Catalogue implements Closeable {
   /// The words after the first space, which is at `space`.
   private static Map<String, String> fields(String record, int space) {
     var fields = new HashMap<String, String>();
+    boolean isPlain = record.indexOf('%') < 0 && record.indexOf('+') < 0;
     for (int begin = space + 1, stop; begin > 0 && begin < record.length(); begin = stop + 1) {
       int next = record.indexOf(' ', begin);
       stop = next < 0 ? record.length() : next;
       int equals = record.indexOf('=', begin);
-      fields.put(record.substring(begin, equals), decoded(record.substring(equals + 1, stop)));
+      var value = record.substring(equals + 1, stop);
+      fields.put(
+          record.substring(begin, equals),
+          isPlain ? value : URLDecoder.decode(value, StandardCharsets.UTF_8));
     }
     return fields;
-  }
-
-  private static String decoded(String value) {
-    return value.indexOf('%') < 0 && value.indexOf('+') < 0
-        ? value
-        : URLDecoder.decode(value, StandardCharsets.UTF_8);
   }
 }

@@ -6,17 +6,14 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Which thin device has which name, and which ids are free. Every device of the pool has a name
 /// here, but those that are being deleted. Not thread-safe: [Volumes] holds its lock.
 final class VolumeNames {
   private final Map<String, ThinId> ids = new HashMap<>();
-  private final NavigableMap<ThinId, String> names = new TreeMap<>();
+  private final Map<ThinId, String> names = new HashMap<>();
   private final Set<ThinId> nameless = new HashSet<>();
   private int nextId;
 
@@ -67,12 +64,10 @@ final class VolumeNames {
   }
 
   /// All ids, ascending.
-  Set<ThinId> ids() {
-    return names.keySet();
-  }
-
-  void forEach(BiConsumer<String, ThinId> visitor) {
-    ids.forEach(visitor);
+  List<ThinId> ids() {
+    var all = new ArrayList<>(names.keySet());
+    all.sort(null);
+    return all;
   }
 
   /// An id is in use, or was.

@@ -45,7 +45,7 @@ final class VolumeRules {
   }
 
   static boolean isUnnamed(String name) {
-    return UNNAMED.matcher(name).matches();
+    return name.startsWith("thin-") && UNNAMED.matcher(name).matches();
   }
 
   static String printable(String name) {

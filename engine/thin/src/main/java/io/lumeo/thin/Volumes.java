@@ -3,11 +3,11 @@ package io.lumeo.thin;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.FileDevice;
+import io.lumeo.block.IsoInstant;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,7 +20,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -44,6 +43,9 @@ public final class Volumes implements Closeable {
   private final Pool pool;
   private final PoolClock clock;
   private final Catalogue catalogue;
+
+  /// The pool's uuid, of which that of each volume is made.
+  private final String uuidText;
 
   private final ReentrantLock lock = new ReentrantLock();
 
@@ -103,6 +105,7 @@ public final class Volumes implements Closeable {
     this.dataFile = dataFile;
     this.pool = pool;
     this.catalogue = catalogue;
+    this.uuidText = catalogue.uuid().toString();
     this.clock = clock;
     pool.holdEventsWhile(lock::isHeldByCurrentThread);
     pool.beforeFirstCommit(catalogue::withdrawNote);
@@ -371,10 +374,9 @@ public final class Volumes implements Closeable {
 
   /// Who a volume is, whatever it is called. A volume that takes the number of a deleted one is
   /// another; of a device that others made, nothing but the number is known.
-  public UUID uuid(Volume volume) {
+  public String uuid(Volume volume) {
     var born = volume.createdAt() == null ? "" : IsoInstant.format(volume.createdAt());
-    return UUID.nameUUIDFromBytes(
-        (uuid() + " " + volume.id() + " " + born).getBytes(StandardCharsets.UTF_8));
+    return NameUuid.of(uuidText + " " + volume.id().value() + " " + born);
   }
 
   /// How often names, sizes, tags, lineage or options were changed, over all of the pool's life;
@@ -1331,20 +1333,17 @@ public final class Volumes implements Closeable {
 
   /// What the pool's metadata says of each volume, by name. Cheap.
   public Map<String, DeviceDetails> details() throws IOException {
-    var details = new HashMap<ThinId, DeviceDetails>();
-    for (var device : pool.devices()) {
-      details.put(device.id(), device);
-    }
+    var devices = pool.devices();
     lock.lock();
     try {
-      var byName = new TreeMap<String, DeviceDetails>();
-      names.forEach((name, id) -> {
-        var device = details.get(id);
+      var byName = HashMap.<String, DeviceDetails>newHashMap(devices.size());
+      for (var device : devices) {
+        var name = names.name(device.id());
         // One that was made or deleted between the two looks is not there.
-        if (device != null) {
+        if (name != null) {
           byName.put(name, device);
         }
-      });
+      }
       return byName;
     } finally {
       unlock();

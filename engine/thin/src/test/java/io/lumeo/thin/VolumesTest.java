@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,6 +23,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -1108,6 +1110,10 @@ class VolumesTest {
     var pool = volumes.uuid();
     var web = volumes.uuid(volume("web", MIB));
     var mail = volumes.uuid(volume("mail", MIB));
+    var made = volumes.get("web");
+    var name = pool + " " + made.id() + " " + made.createdAt();
+    assertThat(web)
+        .isEqualTo(UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)).toString());
     assertThat(web).isNotEqualTo(mail);
 
     assertThat(volumes.uuid(volumes.rename("web", "www"))).isEqualTo(web);

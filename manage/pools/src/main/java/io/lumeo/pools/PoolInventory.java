@@ -16,6 +16,7 @@ import io.lumeo.thin.DiscardMode;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -45,10 +46,20 @@ final class PoolInventory {
   private static final int LARGEST_THRESHOLD = 99;
   private static final Pattern EXPORT_NAME = Pattern.compile("(://[^/]*/)[^?]*");
 
+  private static final Set<Capability> OF_VOLUME =
+      commonAnd(Capability.EXTEND_ONLINE, Capability.SHRINK, Capability.QUOTA, Capability.TRIM);
+  private static final Set<Capability> OF_SNAPSHOT = commonAnd();
+  private static final Set<Capability> OF_SNAPSHOT_WITH_ORIGIN = commonAnd(Capability.ROLL_BACK);
+
   private final PoolState state;
+
+  /// That of every volume.
+  private final Health health;
 
   private PoolInventory(PoolState state) {
     this.state = state;
+    var ofPool = state.pool().health();
+    this.health = ofPool.state() == Health.State.FAILED ? ofPool : Health.ok();
   }
 
   static Inventory of(String system, PoolState state) {
@@ -69,8 +80,7 @@ final class PoolInventory {
     var samples = new ArrayList<UsageSample>();
     samples.add(new UsageSample(pool.uuid(), data(pool), metadata(pool), pool.health()));
     for (var volume : state.volumes()) {
-      samples.add(
-          new UsageSample(state.uuid(volume), mapping.data(volume), null, mapping.health()));
+      samples.add(new UsageSample(state.uuid(volume), mapping.data(volume), null, mapping.health));
     }
     return samples;
   }
@@ -159,6 +169,7 @@ final class PoolInventory {
   }
 
   private Volume volume(io.lumeo.thin.Volume volume) {
+    var origin = state.origin(volume);
     return new Volume(
         state.uuid(volume),
         volume.name(),
@@ -167,15 +178,15 @@ final class PoolInventory {
         volume.sizeBytes(),
         null,
         data(volume),
-        state.origin(volume),
+        origin,
         OwnTags.createdIn(volume.tags()).orElse(volume.createdAt()),
         volume.tags(),
         true,
         !state.clients(volume).isEmpty(),
         volume.isSnapshot(),
         null,
-        health(),
-        capabilities(volume),
+        health,
+        capabilities(volume, origin),
         Layout.PLAIN,
         new Volume.Attributes(address(volume), volume.quotaBytes(), volume.externalOrigin()));
   }
@@ -196,24 +207,21 @@ final class PoolInventory {
     return usage(volume.sizeBytes(), state.mappedBytes(volume));
   }
 
-  private Health health() {
-    var pool = state.pool().health();
-    return pool.state() == Health.State.FAILED ? pool : Health.ok();
-  }
-
-  private Set<Capability> capabilities(io.lumeo.thin.Volume volume) {
+  private Set<Capability> capabilities(io.lumeo.thin.Volume volume, @Nullable String origin) {
     if (!state.pool().canBeChanged()) {
       return Set.of();
     }
-    var can = EnumSet.of(Capability.THIN_SNAPSHOT, Capability.CLONE, Capability.TRASH);
     if (!volume.isSnapshot()) {
-      can.add(Capability.EXTEND_ONLINE);
-      can.add(Capability.SHRINK);
-      can.add(Capability.QUOTA);
-      can.add(Capability.TRIM);
-    } else if (state.origin(volume) != null && OwnTags.copiedIn(volume.tags()).isEmpty()) {
-      can.add(Capability.ROLL_BACK);
+      return OF_VOLUME;
     }
-    return can;
+    return origin != null && OwnTags.copiedIn(volume.tags()).isEmpty()
+        ? OF_SNAPSHOT_WITH_ORIGIN
+        : OF_SNAPSHOT;
+  }
+
+  private static Set<Capability> commonAnd(Capability... more) {
+    var can = EnumSet.of(Capability.THIN_SNAPSHOT, Capability.CLONE, Capability.TRASH);
+    Collections.addAll(can, more);
+    return Collections.unmodifiableSet(can);
   }
 }

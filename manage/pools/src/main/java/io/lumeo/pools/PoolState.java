@@ -41,12 +41,13 @@ record PoolState(
     private final Map<String, Volume> byName = new HashMap<>();
 
     /// @param details by name; a volume that was deleted a moment ago has none
-    Index(List<Volume> volumes, Function<Volume, ?> uuid, Map<String, DeviceDetails> details) {
+    Index(List<Volume> volumes, Function<Volume, String> uuid, Map<String, DeviceDetails> details) {
       this.volumes = volumes;
       this.details = details;
       for (var volume : volumes) {
-        uuids.put(volume.id(), uuid.apply(volume).toString());
-        byUuid.put(uuids.get(volume.id()), volume);
+        var text = uuid.apply(volume);
+        uuids.put(volume.id(), text);
+        byUuid.put(text, volume);
         byName.put(volume.name(), volume);
       }
     }
@@ -160,6 +161,9 @@ record PoolState(
   /// system has the volume there as its origin, whatever it began as here.
   @Nullable String origin(Volume volume) {
     var tagged = OwnTags.originIn(volume.tags());
+    if (volume.origin() == null) {
+      return tagged.orElse(null);
+    }
     if (OwnTags.copiedIn(volume.tags()).isPresent() || tagged.flatMap(this::volume).isPresent()) {
       return tagged.orElse(null);
     }

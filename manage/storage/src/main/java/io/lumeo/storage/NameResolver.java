@@ -1,13 +1,16 @@
 package io.lumeo.storage;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Looks up names in the inventory of one system, and gives each object its [Address].
 ///
@@ -18,13 +21,31 @@ import java.util.stream.Stream;
 /// Every lookup throws [StorageFailure.NotFound] if nothing matches, and [StorageFailure.Refused]
 /// with the addresses to choose from if several things do.
 ///
-/// @param system the SYSTEM of the addresses it prints; empty for the default system
-/// @param systemName what messages call the system
-/// @param otherSystems the SYSTEMs to suggest; asked only when a name is not found
-public record NameResolver(
-    Inventory inventory, String system, String systemName, Supplier<List<String>> otherSystems) {
+/// Thread-safe.
+public final class NameResolver {
   private static final String DEVICES = "/dev/";
   private static final int MOST_SUGGESTED = 5;
+
+  private final Inventory inventory;
+  private final String system;
+  private final String systemName;
+  private final Supplier<List<String>> otherSystems;
+
+  /// Made when the first origin is looked up: a list asks for that of every snapshot.
+  private volatile @Nullable Map<String, Volume> byUuid;
+
+  /// Looks up names in this inventory.
+  ///
+  /// @param system the SYSTEM of the addresses it prints; empty for the default system
+  /// @param systemName what messages call the system
+  /// @param otherSystems the SYSTEMs to suggest; asked only when a name is not found
+  public NameResolver(
+      Inventory inventory, String system, String systemName, Supplier<List<String>> otherSystems) {
+    this.inventory = inventory;
+    this.system = system;
+    this.systemName = systemName;
+    this.otherSystems = otherSystems;
+  }
 
   /// One that suggests no other system.
   public NameResolver(Inventory inventory, String system, String systemName) {
@@ -39,6 +60,20 @@ public record NameResolver(
   /// For the default system.
   public NameResolver(Inventory inventory) {
     this(inventory, "");
+  }
+
+  public Inventory inventory() {
+    return inventory;
+  }
+
+  /// The SYSTEM of the addresses it prints; empty for the default system.
+  public String system() {
+    return system;
+  }
+
+  /// What messages call the system.
+  public String systemName() {
+    return systemName;
   }
 
   /// A volume that is not a snapshot.
@@ -118,7 +153,7 @@ public record NameResolver(
     var origin =
         volume.isSnapshot() && !isTrashed(volume) ? liveOrigin(volume) : Optional.<Volume>empty();
     return new Address(
-        system, origin.map(of -> path(of) + "@" + volume.name()).orElseGet(() -> path(volume)));
+        system, origin.isEmpty() ? path(volume) : path(origin.get()) + "@" + volume.name());
   }
 
   public Address address(Pool pool) {
@@ -133,10 +168,22 @@ public record NameResolver(
     return anyOrigin(snapshot).filter(origin -> !isTrashed(origin));
   }
 
-  private Optional<Volume> anyOrigin(Volume snapshot) {
-    return inventory.volumes().stream()
-        .filter(volume -> volume.uuid().equals(snapshot.origin()))
-        .findFirst();
+  /// What a snapshot or clone was made from, also if that is in the trash.
+  public Optional<Volume> anyOrigin(Volume volume) {
+    var uuid = volume.origin();
+    return uuid == null ? Optional.empty() : Optional.ofNullable(byUuid().get(uuid));
+  }
+
+  private Map<String, Volume> byUuid() {
+    var index = byUuid;
+    if (index == null) {
+      index = HashMap.newHashMap(inventory.volumes().size());
+      for (var volume : inventory.volumes()) {
+        index.putIfAbsent(volume.uuid(), volume);
+      }
+      byUuid = index;
+    }
+    return index;
   }
 
   private Volume find(String noun, String name, Predicate<Volume> wanted) throws StorageFailure {

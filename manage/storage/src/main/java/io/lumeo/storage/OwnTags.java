@@ -221,6 +221,9 @@ public final class OwnTags {
   }
 
   private static Optional<String> valueOf(String key, Collection<String> tags) {
+    if (tags.isEmpty()) {
+      return Optional.empty(); // without an iterator: a list asks this ten times for each volume
+    }
     for (var tag : tags) {
       if (tag.startsWith(key)) {
         return Optional.of(tag.substring(key.length()));
@@ -295,6 +298,9 @@ public final class OwnTags {
   /// The tags as lists show them: those of people, then a hold and a policy in words. Lumeo's other
   /// records are left out.
   public static List<String> forPeople(Collection<String> tags) {
+    if (tags.isEmpty()) {
+      return List.of();
+    }
     var shown = new ArrayList<String>();
     var holds = new ArrayList<String>();
     for (var tag : tags) {

@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.block.IsoInstant;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,10 +54,12 @@ public final class Records {
         map.forEach((name, item) -> tree.put(name.toString(), toTree(item)));
         yield tree;
       }
-      case Collection<?> items -> items.stream().map(Records::toTree).toList();
+      case Collection<?> items ->
+          items.isEmpty() ? List.of() : items.stream().map(Records::toTree).toList();
       case Optional<?> optional -> optional.isPresent() ? toTree(optional.get()) : null;
       case Enum<?> constant -> word(constant);
-      case Instant _, LocalDate _, Duration _, Path _ -> value.toString();
+      case Instant instant -> IsoInstant.format(instant);
+      case LocalDate _, Duration _, Path _ -> value.toString();
       default -> value;
     };
   }

@@ -99,7 +99,7 @@ final class SnapshotBenchmark {
     var state = volumes.files().metadata().resolveSibling("state");
     var system =
         new PoolSystem("pool", new Lent(direct), state, InstantSource.system(), new Random(1));
-    var origin = volumes.uuid(volumes.get(LargePool.VOLUME)).toString();
+    var origin = volumes.uuid(volumes.get(LargePool.VOLUME));
     var change = new Change.CreateSnapshot(origin, "planned", null, true, true, new TreeSet<>());
     var planned = new ArrayList<Double>();
     var asked = new ArrayList<Double>();

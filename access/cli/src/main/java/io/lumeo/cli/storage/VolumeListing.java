@@ -33,6 +33,9 @@ final class VolumeListing {
   private final StorageSession session;
   private final SystemOptions options;
 
+  /// The sizes that were put into words: thousands of volumes have few different ones.
+  private final Map<Long, String> sizes = new HashMap<>();
+
   /// When the last system was read; ages are counted up to it.
   private Instant now = Instant.EPOCH;
 
@@ -86,10 +89,15 @@ final class VolumeListing {
         (target, outline) -> {
           var scope = within(outline, address == null ? "" : address.path());
           var names = exact ? measured(target, outline, scope.and(filter)) : outline;
-          var all = names.inventory().volumes().stream().filter(scope).toList();
-          snapshotCount +=
-              all.stream().filter(one -> one.isSnapshot() && !NameResolver.isTrashed(one)).count();
-          var volumes = all.stream().filter(filter).toList();
+          var volumes = new ArrayList<Volume>();
+          for (var volume : names.inventory().volumes()) {
+            if (scope.test(volume)) {
+              snapshotCount += volume.isSnapshot() && !NameResolver.isTrashed(volume) ? 1 : 0;
+              if (filter.test(volume)) {
+                volumes.add(volume);
+              }
+            }
+          }
           return rows(names, volumes, counts(target, names.inventory(), volumes, exact));
         });
   }
@@ -187,9 +195,17 @@ final class VolumeListing {
 
   /// Whether each volume frees all that it takes, so that nothing has to be counted.
   private static boolean sharesNothing(Pool pool, List<Volume> volumes) {
-    return !pool.isThin()
-        || (volumes.stream().allMatch(volume -> volume.data() != null)
-            && volumes.stream().mapToLong(VolumeListing::taken).sum() == pool.data().usedBytes());
+    if (!pool.isThin()) {
+      return true;
+    }
+    long bytes = 0;
+    for (var volume : volumes) {
+      if (volume.data() == null) {
+        return false;
+      }
+      bytes += taken(volume);
+    }
+    return bytes == pool.data().usedBytes();
   }
 
   private static long taken(Volume volume) {
@@ -219,26 +235,26 @@ final class VolumeListing {
   private List<VolumeRow> rows(
       NameResolver names, List<Volume> volumes, Map<String, Count> counts) {
     now = names.inventory().takenAt();
-    var byUuid = new HashMap<String, Volume>();
-    names.inventory().volumes().forEach(volume -> byUuid.put(volume.uuid(), volume));
-    var trashed =
-        names.inventory().volumes().stream()
-            .filter(NameResolver::isTrashed)
-            .collect(Collectors.groupingBy(VolumeListing::ownName, Collectors.counting()));
-    var snapshots =
-        names.inventory().volumes().stream()
-            .filter(Volume::isSnapshot)
-            .collect(Collectors.groupingBy(Volume::name, Collectors.counting()));
+    var trashed = new HashMap<String, Integer>();
+    var snapshots = new HashMap<String, Integer>();
+    for (var volume : names.inventory().volumes()) {
+      if (NameResolver.isTrashed(volume)) {
+        trashed.merge(ownName(volume), 1, Integer::sum);
+      }
+      if (volume.isSnapshot()) {
+        snapshots.merge(volume.name(), 1, Integer::sum);
+      }
+    }
     var rows = new ArrayList<VolumeRow>();
     for (var volume : volumes) {
       var address = names.address(volume).toString();
       // Only the names in the trash tell two of the same former name apart.
-      if (NameResolver.isTrashed(volume) && trashed.getOrDefault(ownName(volume), 0L) == 1) {
+      if (NameResolver.isTrashed(volume) && trashed.getOrDefault(ownName(volume), 0) == 1) {
         address = address.substring(0, address.length() - volume.name().length()) + ownName(volume);
       }
-      var origin = byUuid.get(volume.origin());
+      var origin = names.anyOrigin(volume).orElse(null);
       var from = origin == null ? null : ownName(origin);
-      if (origin != null && origin.isSnapshot() && snapshots.getOrDefault(origin.name(), 0L) > 1) {
+      if (origin != null && origin.isSnapshot() && snapshots.getOrDefault(origin.name(), 0) > 1) {
         from = names.address(origin).path();
       }
       rows.add(row(volume, address, from, counts.get(volume.uuid())));
@@ -275,7 +291,7 @@ final class VolumeListing {
     return List.of(
         Column.text("NAME", VolumeRow::address),
         Column.text("KIND", VolumeRow::kind),
-        Column.number("SIZE", row -> Size.human(row.sizeBytes())),
+        Column.number("SIZE", row -> size(row.sizeBytes())),
         Column.number("MAPPED", row -> size(row.mappedBytes())),
         Column.number("FREES", row -> size(row.exclusiveBytes())),
         Column.text("COUNTED", row -> age(row.countedAt())),
@@ -291,19 +307,19 @@ final class VolumeListing {
     if (countedAt == null) {
       return "never";
     }
-    var age = Duration.between(countedAt, now).truncatedTo(ChronoUnit.MINUTES);
-    return age.isPositive() ? Words.duration(age) + " ago" : "now";
+    long minutes = countedAt.equals(now) ? 0 : ChronoUnit.MINUTES.between(countedAt, now);
+    return minutes > 0 ? Words.duration(Duration.ofMinutes(minutes)) + " ago" : "now";
   }
 
   private List<String> shown(List<String> tags) {
     return options.output().isForPeople() ? OwnTags.forPeople(tags) : tags;
   }
 
-  private static @Nullable String size(@Nullable Long bytes) {
-    return bytes == null ? null : Size.human(bytes);
+  private @Nullable String size(@Nullable Long bytes) {
+    return bytes == null ? null : sizes.computeIfAbsent(bytes, Size::human);
   }
 
   private static @Nullable Instant seconds(@Nullable Instant at) {
-    return at == null ? null : at.truncatedTo(ChronoUnit.SECONDS);
+    return at == null ? null : Instant.ofEpochSecond(at.getEpochSecond());
   }
 }

@@ -1,4 +1,4 @@
-package io.lumeo.thin;
+package io.lumeo.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
