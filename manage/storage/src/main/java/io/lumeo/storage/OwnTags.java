@@ -311,7 +311,7 @@ public final class OwnTags {
         holds.add("held by " + tag.substring(HOLD.length()));
       }
     }
-    valueOf(POLICY, tags).ifPresent(policy -> shown.add("policy %s".formatted(policy)));
+    valueOf(POLICY, tags).ifPresent(policy -> shown.add("policy " + policy));
     shown.addAll(holds);
     return List.copyOf(shown);
   }
