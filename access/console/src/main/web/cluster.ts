@@ -1,4 +1,5 @@
 import type { ClusterNode, DiskLoss } from './api/cluster.ts';
+import type { Alert } from './api/model.ts';
 import { bytes } from './format.ts';
 import { grouped } from './grouped.ts';
 
@@ -8,6 +9,11 @@ import { grouped } from './grouped.ts';
 export function zonesOf<T extends Pick<ClusterNode, 'role' | 'zone'>>(nodes: T[]): [string, T[]][] {
   const datanodes = nodes.filter(({ role }) => role === 'datanode');
   return [...grouped(datanodes, ({ zone }) => zone ?? '')].toSorted(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
+}
+
+/** The alerts about a node or one of its disks, which are named `node/disk`. */
+export function aboutNode<T extends Pick<Alert, 'subject' | 'object'>>(alerts: T[], node: string): T[] {
+  return alerts.filter(({ subject, object }) => !subject && `${object}/`.startsWith(`${node}/`));
 }
 
 /** What losing a disk would do to a volume. */

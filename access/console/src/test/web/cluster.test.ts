@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { difference, outcomeOf, zonesOf } from '../../main/web/cluster.ts';
+import { aboutNode, difference, outcomeOf, zonesOf } from '../../main/web/cluster.ts';
+import { statusOf } from '../../main/web/status.ts';
 
 test('zones hold only datanodes, and are in the order in which people count', () => {
   const zones = zonesOf([
@@ -16,6 +17,16 @@ test('a disk with the only replica loses data, however much room the others have
   expect(outcomeOf({ extents: 2, onlyReplicas: 0, repairable: true })).toBe('repaired');
   expect(outcomeOf({ extents: 2, onlyReplicas: 0, repairable: false })).toBe('degraded');
   expect(outcomeOf({ extents: 0, onlyReplicas: 0, repairable: false })).toBe('untouched');
+});
+
+test('a node is as bad as the worst alert about it or its disks', () => {
+  const alerts = [
+    { subject: null, object: 'd1', severity: 'info' },
+    { subject: null, object: 'd10', severity: 'critical' },
+    { subject: null, object: 'd2/disk-1', severity: 'warning' },
+    { subject: 'uuid', object: 'd3', severity: 'critical' },
+  ] as const;
+  expect(['d1', 'd10', 'd2', 'd3'].map((node) => statusOf(aboutNode([...alerts], node)))).toEqual(['ok', 'critical', 'warning', 'ok']);
 });
 
 test('a change of size has its sign', () => {

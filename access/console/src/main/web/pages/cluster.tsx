@@ -1,7 +1,7 @@
 import { useState } from 'react';
 import type { Cluster } from '../api/cluster.ts';
 import { useResource } from '../api/live.ts';
-import type { System } from '../api/model.ts';
+import type { Alert, System, Thresholds } from '../api/model.ts';
 import { usePolled } from '../api/polled.ts';
 import { change } from '../api/request.ts';
 import { zonesOf } from '../cluster.ts';
@@ -13,8 +13,10 @@ import { Line, Loaded, Page, Section } from '../parts/page.tsx';
 import { Bar, Fact, Facts, State } from '../parts/small.tsx';
 import { changed } from '../parts/work.tsx';
 import { useSession } from '../session.tsx';
-import { at } from '../storage.ts';
+import { statusOf } from '../status.ts';
+import { at, useStorage } from '../storage.ts';
 import { useWords } from '../words/index.ts';
+import { Alerts, useFiring } from './alerts.tsx';
 import { Nodes } from './nodes.tsx';
 
 /** The names of the systems that consist of nodes. */
@@ -32,22 +34,25 @@ interface Of {
 export function ClusterPage({ system }: { system: string }) {
   const { t } = useWords();
   const state = usePolled<Cluster>(at(system, 'cluster'));
+  const alerts = useFiring().filter((alert) => alert.system === system);
+  const thresholds = useStorage('pools', system).data?.[0]?.thresholds ?? null;
+  const ofNodes = { system, alerts, thresholds };
   return (
     <Page title={system} within={{ title: t.pages.hosts, href: '/hosts' }} about={t.cluster.about}>
       <Loaded of={state}>
         {(cluster) => (
           <>
-            <Attention cluster={cluster} />
+            <Attention cluster={cluster} alerts={alerts} />
             <div className="two">
-              <Space cluster={cluster} />
+              <Space cluster={cluster} thresholds={thresholds} />
               <Healing system={system} cluster={cluster} />
             </div>
             {zonesOf(cluster.nodes).map(([zone, nodes]) => (
-              <Nodes key={zone} title={zone ? t.cluster.datanodesIn(zone) : t.cluster.datanodes} system={system} nodes={nodes} />
+              <Nodes key={zone} title={zone ? t.cluster.datanodesIn(zone) : t.cluster.datanodes} nodes={nodes} {...ofNodes} />
             ))}
             <div className="two">
-              <Nodes title={t.cluster.masters} system={system} nodes={cluster.nodes.filter(({ role }) => role === 'master')} />
-              <Nodes title={t.cluster.gateways} system={system} nodes={cluster.nodes.filter(({ role }) => role === 'gateway')} />
+              <Nodes title={t.cluster.masters} nodes={cluster.nodes.filter(({ role }) => role === 'master')} {...ofNodes} />
+              <Nodes title={t.cluster.gateways} nodes={cluster.nodes.filter(({ role }) => role === 'gateway')} {...ofNodes} />
             </div>
           </>
         )}
@@ -56,11 +61,13 @@ export function ClusterPage({ system }: { system: string }) {
   );
 }
 
-function Attention({ cluster: { attention, stale } }: Pick<Of, 'cluster'>) {
+/** The alerts, and what the masters say at this moment: a trouble has to last some minutes to become an alert. */
+function Attention({ cluster: { attention, stale }, alerts }: Pick<Of, 'cluster'> & { alerts: Alert[] }) {
   const { t, say } = useWords();
   const [first, ...others] = attention;
   return (
     <Section title={t.overview.needs}>
+      {alerts.length > 0 && <Alerts alerts={alerts} />}
       {first !== undefined && (
         <div className="failure" role="status">
           <strong>{say(first)}</strong>
@@ -69,7 +76,7 @@ function Attention({ cluster: { attention, stale } }: Pick<Of, 'cluster'>) {
           ))}
         </div>
       )}
-      {(stale || first === undefined) && (
+      {(stale || (first === undefined && statusOf(alerts) === 'ok')) && (
         <p className="calm">
           <State tone={stale ? 'warning' : 'good'}>{stale ? t.cluster.stale : t.overview.nothing}</State> {stale && t.cluster.staleAbout}
         </p>
@@ -78,7 +85,7 @@ function Attention({ cluster: { attention, stale } }: Pick<Of, 'cluster'>) {
   );
 }
 
-function Space({ cluster: { space } }: Pick<Of, 'cluster'>) {
+function Space({ cluster: { space }, thresholds }: Pick<Of, 'cluster'> & { thresholds: Thresholds | null }) {
   const { t } = useWords();
   const taken = Math.min(space.validBytes, space.allocatedBytes + space.promisedBytes);
   const free = space.validBytes - taken;
@@ -90,6 +97,7 @@ function Space({ cluster: { space } }: Pick<Of, 'cluster'>) {
       <Bar
         label={t.overview.capacity}
         whole={space.validBytes}
+        thresholds={thresholds}
         shares={[
           { kind: 'used', label: t.cluster.allocated, value: taken },
           { kind: 'free', label: t.free, value: free },

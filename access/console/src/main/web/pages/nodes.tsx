@@ -1,14 +1,17 @@
 import type { ClusterNode, Scrub } from '../api/cluster.ts';
+import type { Alert, Thresholds } from '../api/model.ts';
 import { usePolled } from '../api/polled.ts';
 import { change } from '../api/request.ts';
+import { aboutNode } from '../cluster.ts';
 import { bytes, count } from '../format.ts';
 import { Action } from '../parts/action.tsx';
 import type { Closing } from '../parts/dialog.tsx';
 import { Dialog, Opener } from '../parts/dialog.tsx';
 import { Loaded, Section } from '../parts/page.tsx';
-import { Fact, Facts, State, Time, Usage } from '../parts/small.tsx';
+import { Fact, Facts, State, Status, Time, Usage } from '../parts/small.tsx';
 import { changed } from '../parts/work.tsx';
 import { useSession } from '../session.tsx';
+import { statusOf } from '../status.ts';
 import { at } from '../storage.ts';
 import { useWords } from '../words/index.ts';
 
@@ -18,28 +21,42 @@ interface Of {
   path: string;
 }
 
+/** What a node is judged by. */
+interface Judged {
+  /** Those of its cluster that fire. */
+  alerts: Alert[];
+  /** Those of its pool. */
+  thresholds: Thresholds | null;
+}
+
 /** Some nodes of a cluster, each with what can be done to it. */
-export function Nodes({ title, system, nodes }: { title: string; system: string; nodes: ClusterNode[] }) {
+export function Nodes({ title, system, nodes, ...judged }: Judged & { title: string; system: string; nodes: ClusterNode[] }) {
   const { t } = useWords();
   return (
     <Section title={title}>
       {nodes.length === 0 && <p className="hint">{t.none}</p>}
       <ul className="lines nodes">
         {nodes.map((node) => (
-          <NodeLine key={node.name} node={node} path={at(system, 'nodes', node.name)} />
+          <NodeLine key={node.name} node={node} path={at(system, 'nodes', node.name)} {...judged} />
         ))}
       </ul>
     </Section>
   );
 }
 
-function NodeLine({ node, path }: Of) {
+function NodeLine({ node, path, alerts, thresholds }: Of & Judged) {
   const { t, say, language } = useWords();
   const { name, state, mode, space } = node;
   const isAway = mode === 'maintenance' || mode === 'decommissioning';
+  const status = statusOf(aboutNode(alerts, name));
+  const calm = status === 'ok' ? 'quiet' : status;
   return (
     <li aria-label={name}>
-      <State tone={state === 'up' ? 'good' : state === 'unknown' || mode === 'maintenance' ? 'quiet' : 'critical'}>{t.cluster.states[state]}</State>
+      {state === 'up' && status !== 'ok' ? (
+        <Status of={{ status }} />
+      ) : (
+        <State tone={state === 'up' ? 'good' : state === 'unknown' || mode === 'maintenance' ? calm : 'critical'}>{t.cluster.states[state]}</State>
+      )}
       <div>
         <strong>{name}</strong> {node.leader && <span className="tag">{t.cluster.leader}</span>}
         {isAway && <span className="tag">{t.cluster.modes[mode]}</span>}
@@ -49,7 +66,7 @@ function NodeLine({ node, path }: Of) {
       </div>
       {space && (
         <div>
-          <Usage label={name} used={space.allocatedBytes} whole={space.validBytes} />
+          <Usage label={name} used={space.allocatedBytes} whole={space.validBytes} thresholds={thresholds} />
           <p>{t.cluster.allocatedOf(bytes(space.allocatedBytes), bytes(space.validBytes))}</p>
           {node.asyncWal && <p className="mistake">{t.cluster.asyncWal}</p>}
           {node.disks.map((disk) => (

@@ -17,6 +17,7 @@ import type { Column } from '../parts/table.tsx';
 import { Table } from '../parts/table.tsx';
 import { go, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
+import { statusOf } from '../status.ts';
 import type { Located } from '../storage.ts';
 import type { Words } from '../words/index.ts';
 import { useWords } from '../words/index.ts';
@@ -55,8 +56,7 @@ function useAlertsOf({ id }: Policy): Alert[] {
 /** As bad as its worst alert, like every other state. */
 function PolicyStatus({ policy }: { policy: Policy }) {
   const { t } = useWords();
-  const severities = useAlertsOf(policy).map(({ severity }) => severity);
-  const status = (['critical', 'warning'] as const).find((level) => severities.includes(level)) ?? 'ok';
+  const status = statusOf(useAlertsOf(policy));
   return policy.enabled ? <Status of={{ status }} /> : <State tone={status === 'critical' ? status : 'warning'}>{t.policies.paused}</State>;
 }
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { beforeAll, expect } from 'vitest';
 import type { Cluster } from '../../../main/web/api/cluster.ts';
-import type { Role, System } from '../../../main/web/api/model.ts';
+import type { Alert, Role, System } from '../../../main/web/api/model.ts';
 import { PASSWORD, api } from '../api.ts';
 import { DESK, NIGHT, PHONE, Visit, test } from '../visit.ts';
 
@@ -69,6 +69,33 @@ test('datanodes stand in their zones, and what is being healed is listed', async
   await visit.end();
 });
 
+test('the page is as bad as its worst alert, also when the masters see nothing wrong', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'viewer', DESK);
+  const { page } = visit;
+  const real = await api<Cluster>('GET', `/systems/${name}/cluster`);
+  const space = { ...real.space, allocatedBytes: real.space.validBytes };
+  const nodes = real.nodes.map((node) => ({ ...node, state: 'up', space: node.space && space }));
+  const alert = { state: 'firing' as const, system: name, subject: null, detail: '', next: [], remedies: [], silencedBy: null, value: 1, labels: {} };
+  const since = new Date().toISOString();
+  const alerts: Alert[] = [
+    { ...alert, since, id: '1', rule: 'PoolDataFull', severity: 'critical', object: 'pool', summary: 'The pool is full' },
+    { ...alert, since, id: '2', rule: 'DiskFailed', severity: 'warning', object: 'datanode-1/disk-1', summary: 'A disk has failed' },
+  ];
+  await page.route(`**/api/v1/systems/${name}/cluster`, (route) => route.fulfill({ json: { ...real, attention: [], stale: false, space, nodes } }));
+  await page.route('**/api/v1/alerts', (route) => route.fulfill({ json: alerts }));
+
+  // Loaded anew, since the console keeps the alerts that it has read.
+  await page.goto(`/clusters/${name}`);
+  const needs = page.getByRole('region', { name: 'Needs attention' });
+  await needs.getByText('The pool is full').waitFor();
+  expect(await needs.locator('.state.good').count()).toBe(0);
+  await page.getByRole('region', { name: 'Capacity' }).locator('.bar.critical').waitFor();
+  const node = page.getByRole('listitem', { name: 'datanode-1' });
+  await node.locator('.state.warning').waitFor();
+  await node.locator('.bar.critical').waitFor();
+  await visit.end();
+});
+
 test('a volume says what it costs, and its dialog what deleting it would free', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'administrator', DESK);
   const { page } = visit;
@@ -86,7 +113,7 @@ test('a viewer reads the masters in Chinese on a phone, and has no button', asyn
 
   await visit.go(`/clusters/${name}`);
   await visit.page.getByText('数据节点 datanode-3 已宕机；请启动它，或将其移除').waitFor();
-  expect(await visit.page.locator('main button').count()).toBe(0);
+  expect(await visit.page.locator('main button:not(.command button)').count()).toBe(0);
   expect(await visit.overhang()).toBe(0);
   await visit.end();
 });
