@@ -813,6 +813,16 @@ groups:
           summary: "A replica fails its checksums and is not mended yet: {{ $labels.object }} on {{ $labels.host }}"
           description: "Damaged blocks are never returned, and are lost if no other replica has them."
           next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: ReplicasCrowded
+        expr: "lumeo_trouble{code=\"replicas-crowded\"} >= 1"
+        for: 120s
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "Replicas share a zone or a host: {{ $labels.object }} on {{ $labels.host }}"
+          description: "The failure of that zone or host takes two of them at once."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
       - alert: ZonesTooFew
         expr: "lumeo_trouble{code=\"zones-too-few\"} >= 1"
         for: 120s
@@ -822,6 +832,26 @@ groups:
         annotations:
           summary: "A cluster has too few zones for a rule of erasure coding: {{ $labels.object }} on {{ $labels.host }}"
           description: "If one zone fails, coded files cannot be read until it is back."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: CodingStalled
+        expr: "lumeo_trouble{code=\"coding-stalled\"} >= 1"
+        for: 120s
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "Files cannot be erasure-coded: {{ $labels.object }} on {{ $labels.host }}"
+          description: "They stay replicated, and take more space than their rule is meant to."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: RestoreUnfinished
+        expr: "lumeo_trouble{code=\"restore-unfinished\"} >= 1"
+        for: 120s
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A restore has left something to decide: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Data that may be newer than the backup is kept, and nobody can use it or its space."
           next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
       - alert: WalAsync
         expr: "lumeo_trouble{code=\"wal-async\"} >= 1"
@@ -851,7 +881,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "A disk of a cluster is nearly full: {{ $labels.object }} on {{ $labels.host }}"
-          description: "When one disk is full, writes to every pool on it wait, however much room the others have."
+          description: "When one disk is full, writes that need it wait or fail, however much room the others have."
           next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
       - alert: TooFewReplicas
         expr: "lumeo_trouble{code=\"too-few-replicas\"} >= 1"
@@ -892,6 +922,26 @@ groups:
         annotations:
           summary: "The nodes of a cluster run several versions: {{ $labels.object }} on {{ $labels.host }}"
           description: "That is meant only for the hours of an upgrade."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: ClusterAttention
+        expr: "lumeo_trouble{code=\"cluster-attention\"} >= 1"
+        for: 120s
+        labels:
+          severity: info
+          threshold: "1"
+        annotations:
+          summary: "The masters of a cluster call for attention: {{ $labels.object }} on {{ $labels.host }}"
+          description: "They tell of something that no other rule covers."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: ClusterAttention
+        expr: "lumeo_trouble{code=\"cluster-attention\"} >= 2"
+        for: 120s
+        labels:
+          severity: warning
+          threshold: "2"
+        annotations:
+          summary: "The masters of a cluster call for attention: {{ $labels.object }} on {{ $labels.host }}"
+          description: "They tell of something that no other rule covers."
           next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
       - alert: SnapshotsHoldSpace
         expr: "lumeo_trouble{code=\"snapshots-hold-space\"} >= 1"

@@ -33,6 +33,16 @@ test('what the catalog does not know stays as it is', () => {
   expect(say('Size of logical volume changed')).toBe('Size of logical volume changed');
 });
 
+test.each([
+  'd1 is down; d1:7000 does not answer (no answer in 2000 ms); check the firewall: packets are dropped, or its machine is off',
+  'd1 is down; it runs, and says: it has no disk that works',
+  'd1 runs 0.3.0 (protocol 1.3): protocol 1.1 and 1.3 do not run together; upgrade to 1.2 first, or stop all nodes and start them with 1.3',
+  'disk a of d1 has failed: it does not answer',
+  'snapshot v@s is 401 days old',
+])('the catalog leaves no English in: %s', (text) => {
+  expect(translator(catalog)(text)).not.toMatch(/[a-z]{2}/);
+});
+
 test('a hostile text is neither a pattern nor a burden', () => {
   expect(say("'{2}' is in use by $&")).toBe('“{2}”正被 $& 使用');
   const chain = `${'a of '.repeat(100)}no such words`;

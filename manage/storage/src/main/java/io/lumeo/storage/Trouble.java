@@ -79,7 +79,10 @@ public enum Trouble {
   DISK_FAILED,
   REPLICAS_MISSING,
   REPLICA_DAMAGED,
+  REPLICAS_CROWDED,
   ZONES_TOO_FEW,
+  CODING_STALLED,
+  RESTORE_UNFINISHED,
   WAL_ASYNC,
   CLUSTER_SLOW,
   DISK_NEARLY_FULL,
@@ -87,6 +90,7 @@ public enum Trouble {
   FLAG_LEFT_SET,
   CLOCKS_DIFFER,
   VERSIONS_MIXED,
+  CLUSTER_ATTENTION,
   SNAPSHOTS_HOLD_SPACE,
   VOLUME_UNUSED,
   // Only an agent sees these: they need a history or a configuration.

@@ -29,7 +29,9 @@ final class Messages {
       Pattern.compile(
           "io/lumeo/(accounts|agent|alerts|audit|ceph|commands|configuration|copies|forecasts|lvm|oidc"
               + "|http|policies|pools|reports|rest|state|storage|block/(FileDevice|Descriptor)"
-              + "|cluster/(driver|master|metadata)"
+              + "|buckets|doctor/InventoryChecks"
+              + "|cluster/(datanode|driver|gateway|master|metadata|network|protocol|store)"
+              + "|cluster/node/(\\w+Wiring|DiskFolders|HeartbeatWatch|OpenDisks|RevertCheck)"
               + "|thin/(Volumes?|VolumeRules|Pool|PoolFiles|PoolState|Catalogue)\\b"
               + "|server/(ServedPool|PoolExports)).*");
 
@@ -46,7 +48,8 @@ final class Messages {
       Pattern.compile(
           "java/lang/(System\\$Logger|IllegalStateException|AssertionError)\\..*"
               + "|java/util/regex/Pattern\\.compile"
-              + "|java/time/format/.*|org/jdbi/.*|io/lumeo/rest/Route\\.of");
+              + "|java/time/format/.*|org/jdbi/.*|io/lumeo/rest/Route\\.of"
+              + "|io/lumeo/cluster/\\w+/Metrics\\..*");
 
   /// Calls whose last text describes a setting in the schema.
   private static final Pattern DESCRIBES =

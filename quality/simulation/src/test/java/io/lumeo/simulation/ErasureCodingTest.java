@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.cluster.files.Flaw;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.CodingStatus;
@@ -17,7 +18,6 @@ import io.lumeo.cluster.protocol.FileHealth;
 import io.lumeo.cluster.protocol.FileHealth.State;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.FolderRule;
-import io.lumeo.cluster.protocol.Machines;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.testing.SeededTest;
@@ -233,7 +233,7 @@ class ErasureCodingTest {
 
     assertThat(it.status().attention())
         .singleElement()
-        .matches(Machines::isZoneShortage)
+        .matches(line -> Attention.read(line).orElseThrow().kind() == Attention.ZONES_TOO_FEW)
         .asString()
         .contains("coded 3+2", "leaves 1 without a place");
   }

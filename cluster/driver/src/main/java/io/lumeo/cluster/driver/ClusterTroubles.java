@@ -1,7 +1,6 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.ClusterStatus;
-import io.lumeo.cluster.protocol.Machines;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Health;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// What is wrong with a cluster, by its status: a pure function.
 ///
@@ -22,8 +22,14 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
   /// One thing that is wrong.
   ///
   /// @param object a node or disk, or the pool
-  /// @param remedy a sentence
-  record Problem(Trouble trouble, String object, String detail, String remedy) {}
+  /// @param remedy a sentence; null if the detail says what to do
+  /// @param isNote whether it is mild, of a trouble that has that step
+  record Problem(
+      Trouble trouble, String object, String detail, @Nullable String remedy, boolean isNote) {
+    Problem(Trouble trouble, String object, String detail, String remedy) {
+      this(trouble, object, detail, remedy, false);
+    }
+  }
 
   static ClusterTroubles of(ClusterStatus status) {
     var found = new ClusterTroubles(status, new ArrayList<>());
@@ -67,11 +73,19 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
   List<Symptom> symptoms(Advisor advisor, Map<String, String> silences) {
     var symptoms = new Symptoms(advisor.inventory());
     for (var problem : findings(silences)) {
-      symptoms.add(
-          problem.trouble(),
-          problem.object(),
-          problem.detail(),
-          List.of(Advice.manual(problem.remedy()), advisor.look("lumeo cluster status")));
+      var advice =
+          Stream.concat(
+                  Stream.ofNullable(problem.remedy()).map(Advice::manual),
+                  Stream.of(advisor.look("lumeo cluster status")))
+              .toList();
+      if (problem.trouble() == Trouble.DISK_NEARLY_FULL) {
+        // As a symptom of the pool it is one alert with those of the pool's own fill.
+        var pool = advisor.inventory().pool(status.uuid()).orElseThrow();
+        symptoms.add(problem.trouble(), pool, problem.detail(), advice);
+      } else {
+        symptoms.add(
+            problem.trouble(), problem.object(), problem.isNote(), problem.detail(), advice);
+      }
     }
     for (var volume : advisor.inventory().volumes()) {
       if (!volume.health().isOk()) {
@@ -94,7 +108,9 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
           };
       var detail =
           Stream.concat(Stream.of(problem.detail()), reasons).collect(Collectors.joining("; "));
-      all.add(new Problem(problem.trouble(), problem.object(), detail, problem.remedy()));
+      all.add(
+          new Problem(
+              problem.trouble(), problem.object(), detail, problem.remedy(), problem.isNote()));
     }
     for (var datanode : status.datanodes()) {
       var node = datanode.status().node();
@@ -115,16 +131,19 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
                 "Set it to 'sync' and restart the datanode, unless the volumes can be made again."));
       }
     }
-    status.attention().stream()
-        .filter(Machines::isZoneShortage)
-        .findFirst()
-        .ifPresent(line ->
-            all.add(
-                new Problem(
-                    Trouble.ZONES_TOO_FEW,
-                    ClusterInventory.POOL,
-                    line.substring(0, line.indexOf(';')),
-                    "Add machines in other zones, or choose a rule with more parity.")));
+    if (!status.stale()) {
+      new AttentionTroubles(status, all).addAll();
+    }
+    var versions =
+        status.versions().stream().map(it -> it.software().toString()).distinct().sorted().toList();
+    if (versions.size() > 1) {
+      all.add(
+          new Problem(
+              Trouble.VERSIONS_MIXED,
+              ClusterInventory.POOL,
+              "the nodes run these versions: %s".formatted(String.join(", ", versions)),
+              "Finish the upgrade."));
+    }
     all.addAll(Slowness.of(status.vitals()));
     return all;
   }

@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
@@ -85,9 +86,7 @@ final class Backups {
   Stream<String> attention() {
     return Stream.concat(
         findings.attention(),
-        state.dataBackup().stream()
-            .map(_ ->
-                "a backup of the data is being taken; what is deleted is freed when it has ended"));
+        state.dataBackup().stream().map(_ -> Attention.BACKUP_RUNNING.line()));
   }
 
   private CompletableFuture<Done> freeze(String id) {

@@ -6,6 +6,7 @@ import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.CommandCodec;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -86,14 +87,10 @@ final class Findings {
     var lines = new ArrayList<String>();
     latecomers.keySet().forEach(node -> lines.add(keptOut(node)));
     if (state.foundExtents() > 0) {
-      lines.add(
-          "a restore has found %d extents that belong to no volume; lumeo cluster restore lists them"
-              .formatted(state.foundExtents()));
+      lines.add(Attention.EXTENTS_FOUND.line(state.foundExtents()));
     }
     if (state.files().heldSegments() > 0) {
-      lines.add(
-          "a restore keeps %d segments that may have files newer than its backup; lumeo cluster recover-files gets them back"
-              .formatted(state.files().heldSegments()));
+      lines.add(Attention.SEGMENTS_HELD.line(state.files().heldSegments()));
     }
     return lines.stream();
   }
@@ -119,7 +116,6 @@ final class Findings {
   }
 
   private static String keptOut(String node) {
-    return "datanode %s has missed the restore, and may hold newer data than the cluster; restore again while it runs, or discard what it holds"
-        .formatted(node);
+    return Attention.KEPT_OUT.line(node);
   }
 }

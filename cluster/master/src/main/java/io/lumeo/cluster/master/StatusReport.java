@@ -3,6 +3,7 @@ package io.lumeo.cluster.master;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Volume;
+import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Machines;
@@ -53,8 +54,7 @@ final class StatusReport {
   /// What any master can say.
   ClusterStatus stale() {
     if (masters.leader() == null || masters.leader().equals(masters.self())) {
-      attention.add(
-          "no majority of the masters answers, so nothing can be decided; start the others, or mend the network");
+      attention.add(Attention.NO_MAJORITY.line());
     }
     unavailable(Set.of());
     datanodes.forEach(this::datanode);
@@ -68,13 +68,9 @@ final class StatusReport {
     var lost = mending.lostExtents();
     unavailable(lost);
     stuck(leader.recovery().stuckExtents());
-    masters
-        .silent()
-        .forEach(
-            node -> attention.add("master " + node + " does not answer; start it, or replace it"));
+    masters.silent().forEach(node -> attention.add(Attention.MASTER_SILENT.line(node)));
     for (var wait : tally(Stream.concat(mending.waits(), repair.obstacles()))) {
-      attention.add(
-          "%s cannot be healed now: %s".formatted(extents(wait.extents()), wait.reason()));
+      attention.add(Attention.NOT_HEALED.line(extents(wait.extents()), wait.reason()));
     }
     datanodes.forEach(this::datanode);
     for (var datanode : datanodes) {
@@ -83,22 +79,18 @@ final class StatusReport {
       }
     }
     for (var wait : tally(leader.coder().waits())) {
-      attention.add(
-          "%s of files cannot be erasure-coded now: %s"
-              .formatted(extents(wait.extents()), wait.reason()));
+      attention.add(Attention.NOT_CODED.line(extents(wait.extents()), wait.reason()));
     }
     zones();
     overdue = leader.maintenance().overdue();
     overdue.forEach(node ->
         attention.add(
-            "datanode %s has been in maintenance for more than %d h, and is not replaced meanwhile; end that with: lumeo cluster maintenance %s --stop"
-                .formatted(node, Maintenance.PATIENCE.toHours(), node)));
+            Attention.MAINTENANCE_OVERDUE.line(node, Maintenance.PATIENCE.toHours(), node)));
     crowded(leader.rebalancer().crowdedExtents());
     var listed = leader.gateways().list();
     listed.stream()
         .filter(gateway -> !gateway.up())
-        .forEach(gateway ->
-            attention.add("gateway " + gateway.node() + " is down; start it, or remove it"));
+        .forEach(gateway -> attention.add(Attention.GATEWAY_DOWN.line(gateway.node())));
     leader.backups().attention().forEach(attention::add);
     var waiting =
         tally(
@@ -120,8 +112,7 @@ final class StatusReport {
     if (count > 0) {
       unreadableVolumes = names(state.unreadableVolumes(lost, MOST_NAMES + 1).stream());
       attention.add(
-          "%s cannot be read, in %s: no current replica is up; start the datanodes that are down, or bring back their disks; if they are gone for good, see: lumeo cluster salvage --help"
-              .formatted(extents(count), String.join(", ", unreadableVolumes)));
+          Attention.UNREADABLE.line(extents(count), String.join(", ", unreadableVolumes)));
     }
   }
 
@@ -133,8 +124,7 @@ final class StatusReport {
               .distinct()
               .flatMap(uuid -> state.volume(uuid).stream());
       attention.add(
-          "%s left open by a gateway cannot be recovered, so no gateway can serve %s; start a datanode with a replica, or see: lumeo cluster salvage --help"
-              .formatted(extents(stuck.size()), String.join(", ", names(volumes))));
+          Attention.LEFT_OPEN.line(extents(stuck.size()), String.join(", ", names(volumes))));
     }
   }
 
@@ -149,9 +139,7 @@ final class StatusReport {
 
   private void crowded(int count) {
     if (count > 0) {
-      attention.add(
-          "%s would lose two replicas with one zone or host; they are spread again as soon as a datanode elsewhere is up and has room"
-              .formatted(extents(count)));
+      attention.add(Attention.CROWDED.line(extents(count)));
     }
   }
 
@@ -170,12 +158,12 @@ final class StatusReport {
   private void datanode(ClusterStatus.Datanode datanode) {
     var node = datanode.status().node();
     if (datanode.mode() == NodeMode.DECOMMISSIONING && datanode.remainingExtents() == 0) {
-      attention.add("datanode " + node + " is decommissioned; stop it and remove it");
+      attention.add(Attention.DECOMMISSIONED.line(node));
       return;
     }
     if (!datanode.up()) {
       if (datanode.mode() != NodeMode.MAINTENANCE) {
-        attention.add("datanode " + node + " is down; start it, or remove it");
+        attention.add(Attention.DATANODE_DOWN.line(node));
       }
       return;
     }
@@ -186,13 +174,9 @@ final class StatusReport {
             .toList();
     for (var disk : datanode.status().disks()) {
       if (disk.failure() != null) {
-        attention.add(
-            "disk %s of datanode %s has failed (%s); replace it"
-                .formatted(disk.name(), node, disk.failure()));
+        attention.add(Attention.DISK_FAILED.line(disk.name(), node, disk.failure()));
       } else if (!disk.performance() && isFull(List.of(disk)) && isFull(capacityTier)) {
-        attention.add(
-            "disk %s of datanode %s is more than %d %% full; delete snapshots, rebalance, or add a disk or a datanode"
-                .formatted(disk.name(), node, FULL_PERCENT));
+        attention.add(Attention.DISK_FULL.line(disk.name(), node, FULL_PERCENT));
       }
     }
   }

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.network;
 
-import io.lumeo.storage.Records;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.SocketTimeoutException;
@@ -42,14 +41,14 @@ enum Blame {
   String after(String why) {
     var hint =
         switch (this) {
-          case ADDRESS -> "its 'address' must lead to its machine";
-          case PORT -> "it must run, and listen there by its 'listen' and 'port'";
-          case FIREWALL -> "packets are dropped, or its machine is off";
-          case CLOCK -> "certificates need the right date on both machines";
+          case ADDRESS -> "check the address: its 'address' must lead to its machine";
+          case PORT -> "check the port: it must run, and listen there by its 'listen' and 'port'";
+          case FIREWALL -> "check the firewall: packets are dropped, or its machine is off";
+          case CLOCK -> "check the clock: certificates need the right date on both machines";
           case CERTIFICATE ->
-              "both need a valid one of this cluster, which a new 'join_token' gives";
+              "check the certificate: both need a valid one of this cluster, which a new 'join_token' gives";
         };
-    return "%s; check the %s: %s".formatted(why, Records.word(this), hint);
+    return why + "; " + hint;
   }
 
   private static boolean isNotYetValid(Throwable failure) {

@@ -3,6 +3,7 @@ package io.lumeo.cluster.node;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.network.TlsNetwork;
+import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.Done;
@@ -109,7 +110,8 @@ final class PeerVersions {
           software
               .protocol()
               .conflictWith(ProtocolVersion.CURRENT)
-              .ifPresent(why -> attention.add("%s runs %s: %s".formatted(node, software, why)));
+              .ifPresent(
+                  why -> attention.add(Attention.PROTOCOL_CONFLICT.line(node, software, why)));
         });
     attention.addAll(status.attention());
     return Records.with(

@@ -7,7 +7,8 @@ import java.util.regex.Pattern;
 /// The state of a cluster for people. Sizes are bytes, over all replicas.
 ///
 /// @param stale whether it comes from a master that could not confirm that it leads
-/// @param attention what needs an operator, the most urgent first, each with what to do
+/// @param attention what needs an operator, the most urgent first, each with what to do; the lines
+///   are those of [Attention]
 /// @param versions what the nodes ran when they last answered the leader; empty if it is stale
 /// @param vitals of the datanodes whose heartbeats reach the leader
 public record ClusterStatus(
@@ -37,8 +38,7 @@ public record ClusterStatus(
 
   /// The line of [#attention] about a datanode that is silent, and not yet declared down.
   public static String unheard(String datanode, String leader) {
-    return "the heartbeats of datanode %s do not reach master %s; check the node and the network between them"
-        .formatted(datanode, leader);
+    return Attention.UNHEARD.line(datanode, leader);
   }
 
   /// The names of the datanodes that are [#unheard]. Having no [#vitals] does not tell: an older

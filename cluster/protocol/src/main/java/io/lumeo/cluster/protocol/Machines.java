@@ -14,8 +14,6 @@ import java.util.Set;
 ///
 /// @param byZone the hosts of each zone
 public record Machines(Map<String, Set<String>> byZone) {
-  private static final String ZONE_SHORTAGE = "files that are coded ";
-
   public static Machines of(List<ClusterStatus.Datanode> datanodes) {
     return new Machines(
         datanodes.stream()
@@ -40,11 +38,6 @@ public record Machines(Map<String, Set<String>> byZone) {
     return byZone.size() < 2 || count() < fragments(code) ? Optional.empty() : zoneShortage(code);
   }
 
-  /// Whether a line is one of [#attention].
-  public static boolean isZoneShortage(String line) {
-    return line.startsWith(ZONE_SHORTAGE);
-  }
-
   /// A zone may be lost if it has no more fragments than there is parity.
   private Optional<String> zoneShortage(Redundancy.Coding code) {
     int safe = byZone.values().stream().mapToInt(it -> Math.min(it.size(), code.parity())).sum();
@@ -52,13 +45,8 @@ public record Machines(Map<String, Set<String>> byZone) {
       return Optional.empty();
     }
     return Optional.of(
-        "files that are coded %d+%d do not outlive the loss of a zone: each may hold %d of the %d fragments, which leaves %d without a place; add machines in other zones, or choose a rule with more parity"
-            .formatted(
-                code.data(),
-                code.parity(),
-                code.parity(),
-                fragments(code),
-                fragments(code) - safe));
+        Attention.ZONES_TOO_FEW.line(
+            code.data(), code.parity(), code.parity(), fragments(code), fragments(code) - safe));
   }
 
   private long count() {

@@ -20,6 +20,7 @@ record Inhibition(Map<String, Rule> rules) {
               "PoolFillingFast",
               "PoolDataFull",
               "PoolFullSoon",
+              "DiskNearlyFull",
               "PoolNotExtended",
               "SnapshotsRefused"),
           List.of("PoolMetadataFull", "PoolFullSoon metadata", "PoolMetadataFillsFirst"),

@@ -401,10 +401,22 @@ public final class Rules {
           warningCheck(
               "A replica fails its checksums and is not mended yet: {object} on {host}",
               "Damaged blocks are never returned, and are lost if no other replica has them.");
+      case REPLICAS_CROWDED ->
+          warningCheck(
+              "Replicas share a zone or a host: {object} on {host}",
+              "The failure of that zone or host takes two of them at once.");
       case ZONES_TOO_FEW ->
           warningCheck(
               "A cluster has too few zones for a rule of erasure coding: {object} on {host}",
               "If one zone fails, coded files cannot be read until it is back.");
+      case CODING_STALLED ->
+          warningCheck(
+              "Files cannot be erasure-coded: {object} on {host}",
+              "They stay replicated, and take more space than their rule is meant to.");
+      case RESTORE_UNFINISHED ->
+          warningCheck(
+              "A restore has left something to decide: {object} on {host}",
+              "Data that may be newer than the backup is kept, and nobody can use it or its space.");
       case WAL_ASYNC ->
           noteCheck(
               "Flushes do not wait for the disks of a datanode: {object} on {host}",
@@ -416,7 +428,7 @@ public final class Rules {
       case DISK_NEARLY_FULL ->
           warningCheck(
               "A disk of a cluster is nearly full: {object} on {host}",
-              "When one disk is full, writes to every pool on it wait, however much room the others have.");
+              "When one disk is full, writes that need it wait or fail, however much room the others have.");
       case TOO_FEW_REPLICAS ->
           warningCheck(
               "A pool keeps too few replicas: {object} on {host}",
@@ -433,6 +445,10 @@ public final class Rules {
           noteCheck(
               "The nodes of a cluster run several versions: {object} on {host}",
               "That is meant only for the hours of an upgrade.");
+      case CLUSTER_ATTENTION ->
+          noteOrWarningCheck(
+              "The masters of a cluster call for attention: {object} on {host}",
+              "They tell of something that no other rule covers.");
       case SNAPSHOTS_HOLD_SPACE ->
           noteCheck(
               "The snapshots of a volume hold much of its pool: {object} on {host}",

@@ -134,6 +134,29 @@ class RemediesTest {
   }
 
   @Test
+  void fullDisksAreOneAlertWithTheirPoolWhenThatIsFullToo() {
+    assertThat(withFullDisk(1)).contains("DiskNearlyFull");
+    assertThat(withFullDisk(49)).contains("PoolDataFull").doesNotContain("DiskNearlyFull");
+  }
+
+  private static List<String> withFullDisk(long usedGib) {
+    var inventory = Inventories.db1();
+    var symptoms = new Symptoms(inventory);
+    symptoms.add(
+        Trouble.DISK_NEARLY_FULL, inventory.pool("pool-uuid").orElseThrow(), "full", List.of());
+    var use = new UsageSample("pool-uuid", new Usage(50L << 30, usedGib << 30), null, Health.ok());
+    var seen =
+        Stream.concat(
+                Observations.of(inventory, List.of(use), NOW).stream(),
+                Observations.ofSymptoms(inventory, symptoms.all()).stream())
+            .toList();
+    var rules = Stream.of(Trouble.POOL_DATA_FULL, Trouble.DISK_NEARLY_FULL).map(Rules::of).toList();
+    var settings = AlertSettings.defaults().withRules(rules);
+    var state = Evaluator.evaluate(AlertState.empty(), seen, settings, NOW).state();
+    return Evaluator.known(state, settings, NOW).stream().map(it -> it.alert().rule()).toList();
+  }
+
+  @Test
   void aPolicyThatIsLateIsRun() {
     var late = Observation.of("lumeo_policy_overdue", Map.of("host", "db1", "policy", "daily"), 1);
     var alerts =
