@@ -5,6 +5,7 @@ import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Suggestions;
 import io.lumeo.storage.UrlCredentials;
+import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.PrintWriter;
@@ -57,6 +58,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 public final class Lumeo {
   private static final int USAGE_WIDTH = 100;
   private static final String COMPLETION = "completion";
+  private static final String DEBUG = "--debug";
   private static final Pattern CHOICES =
       Pattern.compile("expected one of \\[(.*?)] \\(case-insensitive\\) but was '(.*)'");
 
@@ -67,7 +69,7 @@ public final class Lumeo {
   boolean version;
 
   @Option(
-      names = "--debug",
+      names = DEBUG,
       scope = ScopeType.INHERIT,
       description = "Show where in the program a failure came from.")
   boolean debug;
@@ -89,6 +91,10 @@ public final class Lumeo {
   /// What was typed, where `help volume create` asks for what `volume create --help` does, and
   /// [shortcuts][Shortcuts] are spelled out.
   public static String[] words(String... typed) {
+    if (typed.length > 0 && typed[0].equals(DEBUG)) {
+      var rest = words(Arrays.copyOfRange(typed, 1, typed.length));
+      return Stream.concat(Stream.of(DEBUG), Arrays.stream(rest)).toArray(String[]::new);
+    }
     if (typed.length > 0 && typed[0].equals("help")) {
       var asked = Arrays.copyOfRange(typed, 1, typed.length);
       return Stream.concat(Arrays.stream(words(asked)), Stream.of("--help")).toArray(String[]::new);
@@ -295,13 +301,17 @@ public final class Lumeo {
           ? "there is no option '%s'%s".formatted(word, guess(word, options(failure)))
           : "'%s' is no option here; those of a command come after it".formatted(word);
     }
-    var hint = Shortcuts.hint(failure.getCommandLine().getCommandSpec().qualifiedName(" "), word);
-    if (!commands.isEmpty() && hint.isPresent()) {
-      return "there is no command '%s' (%s)".formatted(word, hint.get());
+    if (commands.isEmpty()) {
+      return "'%s' is one word too many%s".formatted(word, forgottenOption(failure, word));
     }
-    return commands.isEmpty()
-        ? "'%s' is one word too many%s".formatted(word, forgottenOption(failure, word))
-        : "there is no command '%s'%s".formatted(word, guess(word, commands));
+    var parent = failure.getCommandLine().getCommandSpec().qualifiedName(" ");
+    var meant = Shortcuts.hint(parent, word).map(" (%s)"::formatted).orElse(guess(word, commands));
+    if (meant.isEmpty() && parent.equals("lumeo snapshot")) {
+      meant =
+          " (if it is a volume, take a snapshot with: lumeo snapshot create %s)"
+              .formatted(Words.quoted(word));
+    }
+    return "there is no command '%s'%s".formatted(word, meant);
   }
 
   private static String forgottenOption(UnmatchedArgumentException failure, String word) {

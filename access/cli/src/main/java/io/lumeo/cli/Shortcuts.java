@@ -13,7 +13,7 @@ final class Shortcuts {
 
   private Shortcuts() {}
 
-  /// The words with an alias at their start spelled out.
+  /// The words with an alias at their start spelled out, and its options too.
   static List<String> expand(List<String> typed) {
     var words = new ArrayList<>(typed);
     if (!words.isEmpty()) {
@@ -23,7 +23,28 @@ final class Shortcuts {
       var verb = verb(words.getFirst(), words.remove(1));
       words.addAll(1, verb);
     }
-    return words;
+    if (words.size() <= 2 || words.equals(typed)) {
+      return words;
+    }
+    var alias = command(typed.getFirst()).size() > 1 ? typed.getFirst() : typed.get(1);
+    int end = words.contains("--") ? words.indexOf("--") : words.size();
+    var spelled = new ArrayList<String>();
+    for (int i = 0; i < words.size(); i++) {
+      spelled.addAll(i < end ? options(alias, words.get(i)) : List.of(words.get(i)));
+    }
+    return spelled;
+  }
+
+  /// The options that people are used to from the Unix command of that name. Sizes have units
+  /// anyway, so `-h` stands for nothing; `ls -h` alone stays a call for help.
+  private static List<String> options(String alias, String word) {
+    return switch (alias + " " + word) {
+      case "ls -l", "ls -lh" -> List.of("--output=wide");
+      case "ls -la", "ls -al", "ls -lah", "ls -alh" -> List.of("--all", "--output=wide");
+      case "df -h", "du -h", "du -sh" -> List.of();
+      case "rm -f" -> List.of("--yes");
+      default -> List.of(word);
+    };
   }
 
   private static List<String> command(String word) {
@@ -57,6 +78,7 @@ final class Shortcuts {
       case "volume grow", "volume extend" -> List.of("resize", "--no-shrink");
       case "pool grow", "pool resize" -> List.of("extend");
       case "trash rm", "trash delete" -> List.of("purge");
+      case "trash empty" -> List.of("purge", "--all");
       case "policy create" -> List.of("add");
       case "policy rm", "policy delete" -> List.of("remove");
       default -> List.of(word);
@@ -73,6 +95,13 @@ final class Shortcuts {
     }
     if (parent.equals("lumeo grow")) {
       return Optional.of("'lumeo volume resize' grows a volume, 'lumeo pool extend' a pool");
+    }
+    if (parent.matches("lumeo( volume)?") && word.equals("attach")) {
+      return Optional.of(
+          "'lumeo volume export' gives a volume to a virtual machine, 'lumeo volume mount' mounts it here");
+    }
+    if ((parent + " " + word).matches("lumeo (hosts|host (list|ls))")) {
+      return Optional.of("'lumeo pool list' lists the pools of every system you have");
     }
     return Optional.ofNullable(
         switch (parent.equals("lumeo") ? word : "") {

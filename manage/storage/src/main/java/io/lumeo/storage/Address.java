@@ -34,6 +34,9 @@ public record Address(String system, String path) {
   }
 
   private Optional<String> problem() {
+    if (isForeignUrl(toString())) {
+      return Optional.of("a URL names no system, unless it begins with ssh:// or s3://");
+    }
     if (system.startsWith("-")) {
       return Optional.of("a system cannot begin with '-'");
     }
@@ -52,6 +55,11 @@ public record Address(String system, String path) {
     return path.endsWith("/") || path.contains("//") || path.contains("/@")
         ? Optional.of("a name must follow '/'")
         : Optional.empty();
+  }
+
+  /// Whether it is a URL of a scheme that no system has. Its slashes would make it a folder.
+  public static boolean isForeignUrl(String text) {
+    return text.contains("://") && text.matches("(?s)(?!ssh:|s3:)[A-Za-z][A-Za-z0-9+.-]*://.*");
   }
 
   /// The folder that a SYSTEM names, if it is one.

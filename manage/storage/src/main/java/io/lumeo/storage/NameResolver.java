@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -31,6 +32,9 @@ public final class NameResolver {
   private final String systemName;
   private final Supplier<List<String>> otherSystems;
 
+  /// Null where a snapshot is found only by its name.
+  private final @Nullable Supplier<SnapshotSelector> selector;
+
   /// Made when the first origin is looked up: a list asks for that of every snapshot.
   private volatile @Nullable Map<String, Volume> byUuid;
 
@@ -41,6 +45,16 @@ public final class NameResolver {
   /// @param otherSystems the SYSTEMs to suggest; asked only when a name is not found
   public NameResolver(
       Inventory inventory, String system, String systemName, Supplier<List<String>> otherSystems) {
+    this(inventory, system, systemName, otherSystems, null);
+  }
+
+  private NameResolver(
+      Inventory inventory,
+      String system,
+      String systemName,
+      Supplier<List<String>> otherSystems,
+      @Nullable Supplier<SnapshotSelector> selector) {
+    this.selector = selector;
     this.inventory = inventory;
     this.system = system;
     this.systemName = systemName;
@@ -60,6 +74,15 @@ public final class NameResolver {
   /// For the default system.
   public NameResolver(Inventory inventory) {
     this(inventory, "");
+  }
+
+  /// The same, but it also finds what a [SnapshotSelector] does: `home@latest`, `home@yesterday`.
+  ///
+  /// @param now asked only for a name with `@`, since loading a time zone takes time
+  public NameResolver selectingByTime(Supplier<ZonedDateTime> now) {
+    var byName = new NameResolver(inventory, system, systemName, otherSystems);
+    return new NameResolver(
+        inventory, system, systemName, otherSystems, () -> new SnapshotSelector(byName, now.get()));
   }
 
   public Inventory inventory() {
@@ -82,7 +105,9 @@ public final class NameResolver {
   }
 
   public Volume snapshot(String name) throws StorageFailure {
-    return find("snapshot", name, Volume::isSnapshot);
+    return selector != null && name.contains("@")
+        ? selector.get().select(name)
+        : find("snapshot", name, Volume::isSnapshot);
   }
 
   public Volume volumeOrSnapshot(String name) throws StorageFailure {
@@ -93,7 +118,7 @@ public final class NameResolver {
   ///
   /// @param noun what an error calls it
   public Volume volumeOrSnapshot(String name, String noun) throws StorageFailure {
-    return find(noun, name, _ -> true);
+    return selector != null && name.contains("@") ? snapshot(name) : find(noun, name, _ -> true);
   }
 
   /// An item in the trash, by its former name or the one it has there.
@@ -133,6 +158,22 @@ public final class NameResolver {
   /// Whether some volume or snapshot outside the trash has this name.
   public boolean isVolumeOrSnapshot(String name) {
     return !matches(name, volume -> !isTrashed(volume)).isEmpty();
+  }
+
+  /// Whether something in the trash has or had this name.
+  public boolean isInTrash(String name) {
+    return !matches(name, NameResolver::isTrashed).isEmpty();
+  }
+
+  /// The copies here, outside the trash, of snapshots of volumes that have this name elsewhere.
+  public List<Volume> copiesOf(String name) {
+    return inventory.volumes().stream()
+        .filter(copy -> copy.isSnapshot() && !isTrashed(copy))
+        .filter(copy ->
+            OwnTags.copiedFromIn(copy.tags())
+                .filter(from -> from.endsWith("/" + name) || from.endsWith(":" + name))
+                .isPresent())
+        .toList();
   }
 
   /// The volume that a snapshot was taken of.
@@ -206,7 +247,7 @@ public final class NameResolver {
       return Optional.of(
           "a %s, not a %s".formatted(others.getFirst().isSnapshot() ? "snapshot" : "volume", noun));
     }
-    if (!matches(name, NameResolver::isTrashed).isEmpty()) {
+    if (isInTrash(name)) {
       return Optional.of("in the trash; restore it first");
     }
     return isPool(name) ? Optional.of("a pool, not a " + noun) : Optional.empty();

@@ -10,9 +10,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Selects a snapshot to read by name or by time: `photos@monday`, `photos@latest`,
-/// `photos@yesterday`, `photos@2026-12-24`. A day means the newest snapshot at the end of that day.
-/// A real name wins over a time.
+/// Selects a snapshot by name or by time: `photos@monday`, `photos@latest`, `photos@yesterday`,
+/// `photos@2026-12-24`. A day means the newest snapshot at the end of that day. A real name wins
+/// over a time.
 ///
 /// On a system that holds copies of a volume's snapshots but not the volume, its name selects among
 /// the copies.
@@ -36,6 +36,11 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
     return end.isPresent() ? newestBefore(end.get(), volume, all) : names.snapshot(path);
   }
 
+  /// Whether the word after `@` has the form of a day.
+  public static boolean isDay(String word) {
+    return word.matches("\\d{4}-\\d\\d-\\d\\d");
+  }
+
   /// The readable ones, oldest first.
   private List<Volume> snapshotsOf(String volume) throws StorageFailure {
     var snapshots =
@@ -49,23 +54,13 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
   }
 
   private Stream<Volume> copiesOf(String volume) throws StorageFailure {
-    var copies =
-        names.inventory().volumes().stream()
-            .filter(SnapshotSelector::isReadable)
-            .filter(copy -> isCopyOf(copy, volume))
-            .toList();
+    var copies = names.copiesOf(volume).stream().filter(SnapshotSelector::isReadable).toList();
     if (copies.stream().map(Volume::origin).distinct().count() > 1) {
       throw new StorageFailure.Refused(
           "several volumes called %s have copies here; name the copy itself, such as %s"
               .formatted(Words.printable(volume), names.address(copies.getLast()).quoted()));
     }
     return copies.stream();
-  }
-
-  private static boolean isCopyOf(Volume copy, String volume) {
-    return OwnTags.copiedFromIn(copy.tags())
-        .filter(from -> from.endsWith("/" + volume) || from.endsWith(":" + volume))
-        .isPresent();
   }
 
   private static boolean isReadable(Volume snapshot) {
@@ -90,9 +85,7 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
       return Optional.of(endOf(now.toLocalDate().minusDays(1)));
     }
     try {
-      return word.matches("\\d{4}-\\d\\d-\\d\\d")
-          ? Optional.of(endOf(LocalDate.parse(word)))
-          : Optional.empty();
+      return isDay(word) ? Optional.of(endOf(LocalDate.parse(word))) : Optional.empty();
     } catch (DateTimeParseException e) {
       throw new StorageFailure.NotFound(
           "%s is neither a snapshot nor a day; write YEAR-MONTH-DAY".formatted(word));

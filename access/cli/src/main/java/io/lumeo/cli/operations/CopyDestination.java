@@ -31,6 +31,10 @@ record CopyDestination(String system, Optional<String> pool) {
           "%1$s is a device, and copies go to a folder; if it is blank: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s /mnt/backup"
               .formatted(Words.quoted(text), command));
     }
+    if (Address.isForeignUrl(text)) {
+      throw new StorageException.InvalidArgument(
+          "'%s' is a URL; name a folder, HOST:GROUP/POOL, or s3://BUCKET/PREFIX".formatted(text));
+    }
     int colon = text.lastIndexOf(':');
     if (colon < 0 && text.matches("\\.\\.?|\\.{0,2}/.*|.*/")) {
       return new CopyDestination(Address.systemOf(Path.of(text)), Optional.empty());

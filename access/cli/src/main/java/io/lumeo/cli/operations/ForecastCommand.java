@@ -8,6 +8,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.operations.LocatedSystem.Configured;
+import io.lumeo.cli.storage.StorageSession;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.Crossing;
 import io.lumeo.forecasts.Purchase;
@@ -123,6 +124,11 @@ final class ForecastCommand implements Callable<Integer> {
         printer.list(loads(measured(hosts)), LoadLine.COLUMNS);
       } else if (suppositions.isEmpty()) {
         print(printer, hosts);
+        if (address == null
+            && exitCode == 0
+            && hosts.stream().allMatch(host -> host.inventory().pools().isEmpty())) {
+          StorageSession.sayHowToBegin(options, session.console());
+        }
       } else {
         printer.list(whatIf(measured(hosts)), WhatIfLine.COLUMNS);
       }

@@ -4,6 +4,7 @@ import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.SpaceCounts;
+import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.agent.watch.OverProvisioningGuard;
 import io.lumeo.alerts.Rules;
@@ -23,8 +24,10 @@ import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
+import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -65,6 +68,18 @@ public record LocatedSystem(
     boolean isListed() {
       return configuration.filter(it -> it.hosts().contains(setup.settings())).isPresent();
     }
+
+    private List<String> policiesOnlyOf(List<Volume> volumes, Inventory inventory) {
+      return configuration.stream()
+          .flatMap(it -> it.policies().stream())
+          .map(ResolvedPolicy::of)
+          .filter(policy -> {
+            var selected = policy.volumes(setup.name(), inventory);
+            return !selected.isEmpty() && volumes.containsAll(selected);
+          })
+          .map(ResolvedPolicy::id)
+          .toList();
+    }
   }
 
   /// Reads its configuration, but opens no state database.
@@ -84,7 +99,8 @@ public record LocatedSystem(
 
   @Override
   public NameResolver names(Inventory inventory) {
-    return new NameResolver(inventory, prefix, name, others);
+    return new NameResolver(inventory, prefix, name, others)
+        .selectingByTime(() -> environment.time().instant().atZone(ZoneId.systemDefault()));
   }
 
   @Override
@@ -95,7 +111,8 @@ public record LocatedSystem(
       changes =
           changes.recordedIn(LocalOperations.recorder(environment, system.configuration().get()));
     }
-    return new StorageSystems.Writable(system.setup().system(), changes, environment.byHand());
+    return new StorageSystems.Writable(
+        system.setup().system(), changes, environment.byHand(), system::policiesOnlyOf);
   }
 
   @Override

@@ -8,11 +8,9 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.SnapshotSelector;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
-import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
@@ -101,11 +99,7 @@ abstract class SnapshotCommand implements Callable<Integer> {
     var host = configured.setup();
     var names = located.names(host.system().inventory());
     var path = address.path();
-    var now = session.now().atZone(ZoneId.systemDefault());
-    var found =
-        orVolume && !path.contains("@")
-            ? names.volumeOrSnapshot(path)
-            : new SnapshotSelector(names, now).select(path);
+    var found = orVolume ? names.volumeOrSnapshot(path) : names.snapshot(path);
     return new Found(host, configured.configuration(), located.guards(configured), names, found);
   }
 

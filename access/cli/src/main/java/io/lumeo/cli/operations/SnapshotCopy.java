@@ -3,6 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.agent.Author;
 import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.block.StorageException;
 import io.lumeo.buckets.Bucket;
 import io.lumeo.buckets.BucketUrl;
 import io.lumeo.buckets.SnapshotUpload;
@@ -13,12 +14,15 @@ import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +46,10 @@ import picocli.CommandLine.Parameters;
 final class SnapshotCopy extends SnapshotCommand {
   private static final DateTimeFormatter UTC =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  /// A local path with the extension of a disk image; the group is qemu's name for a format other
+  /// than raw.
+  private static final Pattern IMAGE = Pattern.compile("[^:]*\\.(?:img|raw|(qcow2|vdi|vhdx|vmdk))");
 
   private final List<RunLine> lines = new ArrayList<>();
 
@@ -73,6 +81,7 @@ final class SnapshotCopy extends SnapshotCommand {
     if (BucketUrl.isMeant(target)) {
       return toBucket(found);
     }
+    refuseImage(found);
     var locator = new SystemLocator(session.environment(), options);
     var destination =
         CopyDestination.parse(target, "lumeo snapshot copy " + Words.quoted(found.name()), locator);
@@ -88,6 +97,22 @@ final class SnapshotCopy extends SnapshotCommand {
       var notes = copy(place, found, there, destination.holder(there));
       return print(found, lines, notes);
     }
+  }
+
+  /// Whoever names `photos.img` expects a file, and would get a pool's folder of that name.
+  private void refuseImage(Found found) throws StorageException {
+    var image = IMAGE.matcher(target);
+    if (!image.matches() || Files.isDirectory(Path.of(target))) {
+      return;
+    }
+    var export = new ArrayList<>(List.of("lumeo", "volume", "export", found.name()));
+    export.addAll(options.words());
+    throw new StorageException.InvalidArgument(
+        "copies go to a pool, not into an image file; end the name with '/' for a pool's folder, or make an image while the volume is served: qemu-img convert -f raw -O %s \"$(%s | head -n 1)\" %s"
+            .formatted(
+                image.group(1) == null ? "raw" : image.group(1),
+                export.stream().map(Words::quoted).collect(Collectors.joining(" ")),
+                Words.quoted(target)));
   }
 
   /// Returns the lines that say how to get it back.

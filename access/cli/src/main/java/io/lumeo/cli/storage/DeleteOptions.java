@@ -1,12 +1,17 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.SnapshotSelector;
+import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -25,23 +30,81 @@ final class DeleteOptions extends DestroyOptions {
       description = "How long it stays in the trash: 12h, 30d (default: 7d).")
   private @Nullable Duration keepFor;
 
-  /// The deletion of a volume or snapshot, as these options want it.
-  Request request(NameResolver names, Volume volume) throws IOException {
-    var what = "%s '%s'".formatted(volume.isSnapshot() ? "snapshot" : "volume", volume.name());
+  /// Looks up what one address names.
+  @FunctionalInterface
+  interface Finder {
+    Volume find(NameResolver names, Address address) throws StorageFailure, IOException;
+  }
+
+  /// Deletes what the addresses name, as these options want it; nothing unless all are found.
+  /// Returns the exit code.
+  int delete(StorageSession session, List<Address> addresses, Finder finder)
+      throws StorageFailure, IOException {
     if (now && keepFor != null) {
       throw new StorageException.InvalidArgument("say either --now or --keep-for");
     }
-    if (now) {
-      return Request.of(new Change.Delete(volume.uuid())).saying(what + " deleted");
+    var first = addresses.getFirst();
+    for (var address : addresses) {
+      if (!address.system().equals(first.system())) {
+        throw new StorageException.InvalidArgument(
+            "'%s' and '%s' name different systems; delete them one by one"
+                .formatted(first, address));
+      }
     }
-    var words = new ArrayList<>(List.of(names.address(volume).toString()));
+    return session.request(
+        this,
+        first,
+        names -> {
+          var volumes = new LinkedHashSet<Volume>();
+          for (var address : addresses) {
+            var volume = finder.find(names, address);
+            refuseDay(names, address, volume);
+            volumes.add(volume);
+          }
+          return request(names, volumes);
+        });
+  }
+
+  /// Snapshots are often named after days. A script that deletes one that is gone already must not
+  /// hit the one before it.
+  private static void refuseDay(NameResolver names, Address address, Volume found)
+      throws StorageFailure {
+    var word = address.path().substring(address.path().lastIndexOf('@') + 1);
+    if (SnapshotSelector.isDay(word) && !word.equals(found.name())) {
+      throw new StorageFailure.NotFound(
+          "no snapshot is called %s, and none is deleted by its day; the newest up to then is %s"
+              .formatted(address.quoted(), names.address(found).quoted()));
+    }
+  }
+
+  private Request request(NameResolver names, Collection<Volume> volumes) throws IOException {
+    var time = Objects.requireNonNullElse(keepFor, Change.Trash.USUAL_TIME);
+    var changes = new ArrayList<Change>();
+    var results = new ArrayList<String>();
+    var hints = new ArrayList<String>();
+    for (var volume : volumes) {
+      var what = "%s '%s'".formatted(volume.isSnapshot() ? "snapshot" : "volume", volume.name());
+      changes.add(now ? new Change.Delete(volume.uuid()) : new Change.Trash(volume.uuid(), time));
+      results.add(what + (now ? " deleted" : " is in the trash"));
+      if (!now) {
+        var arguments = inTrash(names, volume);
+        hints.add("to get it back:        lumeo trash restore " + arguments);
+        hints.add("to free its space now: lumeo trash purge " + arguments);
+      }
+    }
+    return Request.of(changes)
+        .saying(String.join(", ", results))
+        .hinting(hints.toArray(String[]::new));
+  }
+
+  /// The arguments that will find it in the trash: its uuid, if a namesake is there already.
+  private String inTrash(NameResolver names, Volume volume) throws IOException {
+    var address = names.address(volume);
+    if (names.isInTrash(address.path())) {
+      address = new Address(address.system(), volume.uuid());
+    }
+    var words = new ArrayList<>(List.of(address.toString()));
     words.addAll(words());
-    return Request.of(
-            new Change.Trash(
-                volume.uuid(), Objects.requireNonNullElse(keepFor, Change.Trash.USUAL_TIME)))
-        .saying(what + " is in the trash")
-        .hinting(
-            "to get it back:        lumeo trash restore " + PlanText.command(words),
-            "to free its space now: lumeo trash purge " + PlanText.command(words));
+    return PlanText.command(words);
   }
 }

@@ -6,6 +6,7 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
@@ -43,12 +44,18 @@ final class HostCommands {
       })
   void show(
       @Mixin SystemOptions options,
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "SYSTEM",
+              description = "A configured name, an ssh host, 'local', or a pool's folder.")
+          @Nullable String system,
       @Option(
               names = {"-d", "--devices"},
               description = "The physical devices too.")
           boolean devices)
       throws StorageFailure, IOException {
-    var found = session.locate(options, null).reader().inventory();
+    var address = system == null ? null : new Address(system.replaceFirst(":$", ""), "");
+    var found = session.locate(options, address).reader().inventory();
     var printer = session.printer(options);
     printer.document(found, () -> print(printer, found, devices));
   }
@@ -119,8 +126,7 @@ final class HostCommands {
         Column.text("STATE", HostCommands::state),
         Column.text("TAGS", volume -> String.join(",", OwnTags.forPeople(volume.tags()))),
         Column.text("CREATED", Volume::createdAt).ifWide(),
-        Column.text("UUID", Volume::uuid).ifWide(),
-        Column.<Volume>text("ALL TAGS", volume -> String.join(",", volume.tags())).ifWide());
+        Column.text("UUID", Volume::uuid).ifWide());
   }
 
   private static @Nullable String origin(Inventory found, Volume volume) {

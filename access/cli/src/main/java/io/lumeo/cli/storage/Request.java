@@ -2,6 +2,7 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.storage.Change;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The changes that one command asks for, and how to report them.
@@ -25,8 +26,10 @@ public record Request(
     return new Request(changes, sentence, hints, loss);
   }
 
+  /// The same with further hints.
   Request hinting(String... lines) {
-    return new Request(changes, summary, List.of(lines), loss);
+    return new Request(
+        changes, summary, Stream.concat(hints.stream(), Stream.of(lines)).toList(), loss);
   }
 
   Request losing(String sentence) {

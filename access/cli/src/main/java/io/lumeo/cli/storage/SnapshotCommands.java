@@ -140,8 +140,7 @@ final class SnapshotCommands {
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address)
       throws StorageFailure, IOException {
-    new VolumeListing(session, options)
-        .show(address, names -> StorageCommands.select(names, address));
+    new VolumeListing(session, options).show(address, names -> names.snapshot(address.path()));
   }
 
   @Command(
@@ -168,8 +167,8 @@ final class SnapshotCommands {
                 target
                     .reader()
                     .delta(
-                        StorageCommands.select(names, address).uuid(),
-                        since == null ? null : StorageCommands.select(names, since).uuid()));
+                        names.snapshot(address.path()).uuid(),
+                        since == null ? null : names.snapshot(since.path()).uuid()));
     session.printer(options).list(ChangedExtent.of(delta), CHANGES);
   }
 
@@ -263,14 +262,18 @@ final class SnapshotCommands {
   @Command(
       name = "delete",
       description = {
-        "Moves a snapshot to the trash, or with --now deletes it for good. Also called rm.",
-        "What others share with it stays. In the trash it keeps its space."
+        "Moves snapshots to the trash, or with --now deletes them for good. Also called rm.",
+        "What others share with them stays. In the trash they keep their space."
       })
   int delete(
       @Mixin DeleteOptions options,
-      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address)
+      @Parameters(
+              paramLabel = "SNAPSHOT",
+              arity = "1..*",
+              description =
+                  "The snapshot: [SYSTEM:][POOL/]VOLUME@NAME, or its name alone. NAME may be 'latest' or 'yesterday'.")
+          List<Address> addresses)
       throws StorageFailure, IOException {
-    return session.request(
-        options, address, names -> options.request(names, names.snapshot(address.path())));
+    return options.delete(session, addresses, (names, address) -> names.snapshot(address.path()));
   }
 }

@@ -1,15 +1,12 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.cli.Entry;
-import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.SnapshotSelector;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
-import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
@@ -20,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 public final class StorageCommands {
   static final String VOLUME = "The volume: [SYSTEM:][POOL/]NAME.";
-  static final String SNAPSHOT = "The snapshot: [SYSTEM:][POOL/]VOLUME@NAME, or its name alone.";
+  static final String SNAPSHOT =
+      "The snapshot: [SYSTEM:][POOL/]VOLUME@NAME, or its name alone. NAME may be a time: 'latest', 'yesterday', 2026-12-24.";
 
   private StorageCommands() {}
 
@@ -76,12 +74,6 @@ public final class StorageCommands {
                 pools.stream()
                     .map(pool -> names.address(pool).quoted())
                     .collect(Collectors.joining(", "))));
-  }
-
-  /// A snapshot to read, by its name or by a time such as `@latest`.
-  static Volume select(NameResolver names, Address address) throws StorageFailure {
-    var now = names.inventory().takenAt().atZone(ZoneId.systemDefault());
-    return new SnapshotSelector(names, now).select(address.path());
   }
 
   /// How full something is, as a table shows it: `81.3`.

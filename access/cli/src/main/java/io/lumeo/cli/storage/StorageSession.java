@@ -28,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// Runs storage commands: finds the system, reads it, or takes a [Request] through the
@@ -128,9 +129,15 @@ public final class StorageSession {
     var targets = systems.all(options, console::warn);
     var rows = new ArrayList<T>();
     var leftOut = new LinkedHashMap<String, Exception>();
+    var hasPool = new AtomicBoolean();
+    Reading<List<T>> noting =
+        (target, names) -> {
+          hasPool.compareAndSet(false, !names.inventory().pools().isEmpty());
+          return reading.of(target, names);
+        };
     for (var target : targets) {
       try {
-        rows.addAll(read(target, reading));
+        rows.addAll(read(target, noting));
       } catch (StorageFailure | IOException failure) {
         leftOut.put(target.prefix().isEmpty() ? "the default system" : target.prefix(), failure);
       }
@@ -144,7 +151,18 @@ public final class StorageSession {
       }
       throw (IOException) first.getValue();
     }
+    if (!hasPool.get()) {
+      sayHowToBegin(options, console);
+    }
     return rows;
+  }
+
+  /// Tells a person whose systems have no pool how to get one.
+  public static void sayHowToBegin(SystemOptions options, Console console) {
+    if (options.output().isForPeople() && !options.choosesSystem()) {
+      console.warn(
+          "there is no pool here; make one with 'lumeo up', or name its folder with --dir");
+    }
   }
 
   /// Does long work that changes nothing, under a progress bar.
@@ -180,7 +198,7 @@ public final class StorageSession {
       report(options, Request.of(request.changes()), run.results);
       throw failure;
     }
-    return report(options, request, run.results);
+    return report(options, request.hinting(run.idlePolicies(request)), run.results);
   }
 
   /// The changes of one command.
@@ -198,6 +216,25 @@ public final class StorageSession {
 
     void change(ChangeRequest.Wish wish) throws StorageFailure, IOException {
       results.add(waiting(options, () -> attempt(wish)));
+    }
+
+    /// A line for each policy whose last volume the request has deleted.
+    String[] idlePolicies(Request done) {
+      var before = results.getFirst().inventory().orElseThrow();
+      var deleted = new ArrayList<Volume>();
+      for (var change : done.changes()) {
+        if (change instanceof Change.Trash(var uuid, _)) {
+          before.volume(uuid).ifPresent(deleted::add);
+        } else if (change instanceof Change.Delete(var uuid, _)) {
+          before.volume(uuid).ifPresent(deleted::add);
+        }
+      }
+      var idle = deleted.isEmpty() ? List.<String>of() : target.policies().onlyOf(deleted, before);
+      return idle.stream()
+          .map(
+              "policy '%s' now protects nothing on this system; pause or remove it if that is meant"
+                  ::formatted)
+          .toArray(String[]::new);
     }
 
     private ChangeResult attempt(ChangeRequest.Wish wish) throws StorageFailure, IOException {

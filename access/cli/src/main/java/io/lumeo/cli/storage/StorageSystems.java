@@ -10,6 +10,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
+import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -56,6 +57,13 @@ public interface StorageSystems {
     void keep(String pool, SpaceCounts counts) throws StorageFailure, IOException;
   }
 
-  /// A system, the service that changes it, and in whose name.
-  record Writable(StorageSystem system, ChangeService changes, Author author) {}
+  /// The snapshot policies of one system.
+  @FunctionalInterface
+  interface Policies {
+    /// The ids of those that select some of these volumes, and no other in the inventory.
+    List<String> onlyOf(List<Volume> volumes, Inventory inventory);
+  }
+
+  /// A system, the service that changes it, in whose name, and its policies.
+  record Writable(StorageSystem system, ChangeService changes, Author author, Policies policies) {}
 }

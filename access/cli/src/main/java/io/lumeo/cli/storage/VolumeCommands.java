@@ -125,13 +125,7 @@ final class VolumeCommands {
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
       throws StorageFailure, IOException {
-    new VolumeListing(session, options)
-        .show(
-            address,
-            names ->
-                address.path().contains("@")
-                    ? StorageCommands.select(names, address)
-                    : names.volume(address.path()));
+    new VolumeListing(session, options).show(address, names -> volume(names, address));
   }
 
   @Command(
@@ -328,15 +322,16 @@ final class VolumeCommands {
   @Command(
       name = "delete",
       description = {
-        "Moves a volume to the trash, or with --now deletes it for good. Also called rm.",
-        "Its snapshots stay. In the trash it keeps its space."
+        "Moves volumes to the trash, or with --now deletes them for good. Also called rm.",
+        "Their snapshots stay. In the trash they keep their space."
       })
   int delete(
       @Mixin DeleteOptions options,
-      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
+      @Parameters(paramLabel = "VOLUME", arity = "1..*", description = StorageCommands.VOLUME)
+          List<Address> addresses)
       throws StorageFailure, IOException {
-    return session.request(
-        options, address, names -> options.request(names, toDelete(names, address, options)));
+    return options.delete(
+        session, addresses, (names, address) -> toDelete(names, address, options));
   }
 
   private static Volume toDelete(NameResolver names, Address address, DeleteOptions options)

@@ -163,6 +163,11 @@ final class VolumeListing {
           volume.pool().equals(pool)
               || inventory.pool(volume.pool()).map(Pool::parent).filter(pool::equals).isPresent();
     }
+    var copies = names.isVolumeOrSnapshot(path) ? List.<Volume>of() : names.copiesOf(path);
+    if (!copies.isEmpty()) {
+      var uuids = copies.stream().map(Volume::uuid).collect(Collectors.toSet());
+      return volume -> uuids.contains(volume.uuid());
+    }
     var uuid =
         names.volumeOrSnapshot(path, path.contains("@") ? "volume" : "pool or volume").uuid();
     return volume ->

@@ -65,14 +65,14 @@ public record AlertText(String title, String meaning, List<String> next) {
 
   /// The predicted date, for a rule on the time left: a message may be read much later.
   private static String date(Rule rule, Alert alert, Instant now) {
-    var isToCome =
-        rule.quantity() == Quantity.SECONDS
-            && rule.direction() == Rule.Direction.BELOW
-            && alert.level() >= 0
-            && !hasStopped(rule, alert);
+    var isToCome = isOnTimeLeft(rule) && alert.level() >= 0 && !hasStopped(rule, alert);
     return isToCome
         ? " That is at %s.".formatted(now.plusSeconds((long) alert.value()).truncatedTo(MINUTES))
         : "";
+  }
+
+  private static boolean isOnTimeLeft(Rule rule) {
+    return rule.quantity() == Quantity.SECONDS && rule.direction() == Rule.Direction.BELOW;
   }
 
   private static String because(Alert alert) {
@@ -92,9 +92,10 @@ public record AlertText(String title, String meaning, List<String> next) {
         List.of());
   }
 
+  /// Milliseconds are for latencies: no prediction is that exact.
   private static String place(Rule rule, Alert alert, String name) {
     return name.equals("value")
-        ? rule.quantity().text(alert.value())
+        ? rule.quantity().text(isOnTimeLeft(rule) ? Math.max(1, alert.value()) : alert.value())
         : alert.labels().getOrDefault(name, "?");
   }
 }

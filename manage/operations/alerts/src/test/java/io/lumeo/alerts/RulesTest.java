@@ -59,6 +59,14 @@ class RulesTest {
   }
 
   @Test
+  void theTimeLeftIsNotToldInMilliseconds() {
+    var labels = new TreeMap<>(Map.of("host", "db1", "vg", "vg0", "pool", "thin"));
+    var alert =
+        Alert.unseen("PoolFillingFast", labels, NOW).seen(Observation.of("", labels, 0.315));
+    assertThat(AlertText.of(rule("PoolFillingFast"), alert, NOW).title()).contains("full in 1 s ");
+  }
+
+  @Test
   void everyRuleLooksAtMetricsThatExist() {
     var names = Stream.of(Metric.values()).map(Metric::id).collect(Collectors.toSet());
     for (var rule : Rules.defaults()) {

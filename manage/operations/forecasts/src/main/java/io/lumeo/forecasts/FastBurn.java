@@ -10,13 +10,17 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param bytesPerSecond what 95 % of the last ten minutes' rates do not exceed, and no more than
 ///   the fastest of the last five: a burst that has ended is none; at least 0
-/// @param toFull how long until it is full at that rate; null when it does not grow
+/// @param toFull how long until it is full at that rate, but no less than the time for which it has
+///   hardly grown; null when it does not grow
 public record FastBurn(double bytesPerSecond, @Nullable Duration toFull) {
   private static final Duration WINDOW = Duration.ofMinutes(10);
   private static final Duration ENDED_AFTER = Duration.ofMinutes(5);
   private static final Duration LONGEST = Duration.ofDays(3650);
   private static final double SHARE = 0.95;
   private static final int FEWEST_RATES = 3;
+
+  /// Below this share of the rate, a burst pauses.
+  private static final double PAUSE_SHARE = 0.1;
 
   /// Looks at the ten minutes before `now`.
   ///
@@ -38,7 +42,20 @@ public record FastBurn(double bytesPerSecond, @Nullable Duration toFull) {
         lately = Math.max(lately, rates[i]);
       }
     }
-    return at(Math.min(lately, Statistics.quantile(rates, SHARE)), recent.getLast(), limitBytes);
+    var burn =
+        at(Math.min(lately, Statistics.quantile(rates, SHARE)), recent.getLast(), limitBytes);
+    return recent.getLast().value() < limitBytes ? burn.afterPause(recent, rates) : burn;
+  }
+
+  /// The rate is kept for minutes, since the writer may come back. But "full in a second" is
+  /// refuted once that second has passed.
+  private FastBurn afterPause(List<Sample> samples, double[] rates) {
+    var first = rates.length;
+    while (first > 0 && rates[first - 1] < PAUSE_SHARE * bytesPerSecond) {
+      first--;
+    }
+    var pause = Duration.between(samples.get(first).at(), samples.getLast().at());
+    return fillsWithin(pause) ? new FastBurn(bytesPerSecond, pause) : this;
   }
 
   /// The same for series sampled only every few minutes, such as file systems: the rate sustained

@@ -117,6 +117,17 @@ class CapacityTest {
   }
 
   @Test
+  void whatHasHardlyGrownForMinutesIsNotFullInASecond() {
+    assertThat(FastBurn.of(minutes(0, 600, 1200, 1800), 1810, NOW).toFull())
+        .isEqualTo(Duration.ofSeconds(1));
+    assertThat(FastBurn.of(minutes(0, 600, 1200, 1800, 1800, 1801), 1810, NOW))
+        .isEqualTo(new FastBurn(10, Duration.ofMinutes(2)));
+    assertThat(FastBurn.of(minutes(0, 600, 1200, 1800, 1800), 1800, NOW).toFull())
+        .as("it has stopped because it is full")
+        .isZero();
+  }
+
+  @Test
   void whatToBuyIsWhatNineOfTenCasesNeed() {
     var inHalfAYear = Shape.at(90 + 180);
     var purchase =

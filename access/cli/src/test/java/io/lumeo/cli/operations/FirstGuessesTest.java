@@ -1,0 +1,142 @@
+package io.lumeo.cli.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cli.lvm.HostFixture;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What a newcomer types first does what was meant, or names the command that does.
+class FirstGuessesTest {
+  @TempDir Path folder;
+  private HostFixture lumeo;
+
+  @BeforeEach
+  void standInAnEmptyFolder() {
+    lumeo = new HostFixture(folder, HostFixture.example());
+    lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
+    lumeo.hasLvm = false;
+    lumeo.environment.put("PWD", folder.toString());
+  }
+
+  private void makePhotos() {
+    lumeo.ok("pool create --data-size 64M --dir " + folder.resolve("lumeo-data"));
+    lumeo.ok("create photos 4M");
+  }
+
+  private String paste(String output, String command) {
+    var line = output.lines().filter(it -> it.contains(command)).findFirst().orElseThrow();
+    return lumeo.ok(line.substring(line.indexOf(command)));
+  }
+
+  @Test
+  void withoutAPoolListsTellPeopleHowToBegin() {
+    for (var list : List.of("ls", "df", "status", "forecast")) {
+      var outcome = lumeo.run(list);
+      assertThat(outcome.exitCode()).as(list).isZero();
+      assertThat(outcome.out()).as(list).hasLineCount(1);
+      assertThat(outcome.err()).as(list).hasLineCount(1).contains("make one with 'lumeo up'");
+      lumeo.ok(list + " -o json");
+    }
+  }
+
+  @Test
+  void theHabitsOfUnixWork() {
+    makePhotos();
+    lumeo.ok("snapshot create photos monday");
+    assertThat(lumeo.ok("ls")).contains("\nphotos ").isEqualTo(lumeo.ok("--debug ls"));
+    assertThat(lumeo.ok("ls -l")).isEqualTo(lumeo.ok("volume list -o wide"));
+    assertThat(lumeo.ok("ls -la")).contains("UUID", "photos@monday");
+    assertThat(lumeo.ok("df -h")).isEqualTo(lumeo.ok("pool list"));
+    assertThat(lumeo.ok("ls -h")).startsWith("Usage: lumeo volume list");
+
+    lumeo.ok("create a 4M");
+    lumeo.ok("create b 4M");
+    lumeo.fails(3, "no volume typo", "rm a typo");
+    lumeo.fails(2, "name different systems", "rm a local:b");
+    lumeo.fails(3, "no volume -f", "rm -- -f");
+    assertThat(lumeo.ok("rm a b a"))
+        .startsWith("volume 'a' is in the trash, volume 'b' is in the trash\n");
+    assertThat(lumeo.ok("rm -f --now photos")).contains("'photos' deleted");
+    lumeo.fails(2, "lost for good: 'a', 'b'; nobody is there to be asked", "trash empty");
+    assertThat(lumeo.ok("trash empty --yes")).contains("'a', 'b' purged");
+  }
+
+  @Test
+  void wrongWordsNameTheRightCommand() {
+    lumeo.fails(2, "with: lumeo snapshot create photos", "snapshot photos");
+    lumeo.fails(2, "did you mean 'list'?", "snapshot lst");
+    lumeo.fails(2, "'lumeo volume export' gives", "volume attach photos");
+    lumeo.fails(2, "'lumeo pool list' lists", "host list");
+    lumeo.fails(2, "a URL names no system", "ls https://db1:8443/photos");
+  }
+
+  @Test
+  void hostShowTakesASystemAndKeepsOwnTagsFromPeople() {
+    makePhotos();
+    lumeo.hasLvm = true;
+    assertThat(lumeo.ok("host show local -o wide"))
+        .contains("vg/home")
+        .doesNotContain("lumeo.managed")
+        .isEqualTo(lumeo.ok("host show local: -o wide"));
+  }
+
+  @Test
+  void everyCommandTakesATimeAndWhatDestroysSaysWhichSnapshotThatIs() {
+    makePhotos();
+    lumeo.ok("snapshot create photos monday");
+    lumeo.ok("snapshot create photos tuesday");
+    assertThat(lumeo.ok("volume clone photos@latest try")).contains("a clone of 'tuesday'");
+    assertThat(lumeo.ok("ls -a photos@latest")).hasLineCount(2).contains("photos@tuesday");
+    lumeo.fails(15, "no client can reach photos@tuesday", "volume export photos@latest");
+    lumeo.fails(2, "becomes what pool/tuesday is", "snapshot rollback photos@latest");
+    lumeo.fails(2, "tuesday is lost for good", "rm --now photos@latest");
+    lumeo.fails(3, "up to then is photos@tuesday", "rm -f photos@2999-01-01");
+    assertThat(lumeo.ok("rm photos@latest")).contains("trash restore photos@tuesday");
+  }
+
+  @Test
+  void theWayOutOfTheTrashRunsWhenPastedAlsoForANamesake() {
+    makePhotos();
+    lumeo.ok("rm photos");
+    lumeo.ok("create photos 8M");
+    paste(lumeo.ok("rm photos"), "trash restore");
+    assertThat(lumeo.ok("ls")).containsPattern("photos +volume +8 MiB");
+  }
+
+  @Test
+  void deletingThePolicysLastVolumeSaysSo() {
+    makePhotos();
+    lumeo.ok("create mail 4M");
+    lumeo.ok("policy add photos mail --hourly");
+    assertThat(lumeo.ok("rm mail")).doesNotContain("policy");
+    assertThat(lumeo.ok("rm photos"))
+        .contains("trash restore photos", "policy 'photos' now protects nothing");
+  }
+
+  @Test
+  void copiesAreListedByTheirVolumeAndAreNoImageFiles() {
+    makePhotos();
+    var backup = folder.resolve("bk");
+    lumeo.ok("pool create --data-size 64M --dir " + backup);
+    lumeo.ok("create mail 4M");
+    lumeo.ok("volume copy photos " + backup);
+    lumeo.ok("volume copy mail " + backup);
+    assertThat(lumeo.ok("snapshot list " + backup + ":photos"))
+        .hasLineCount(2)
+        .contains(backup + ":photos-");
+
+    var image = folder.resolve("photos.qcow2");
+    lumeo.fails(
+        2,
+        "qemu-img convert -f raw -O qcow2 \"$(lumeo volume export photos | head -n 1)\" " + image,
+        "volume copy photos " + image);
+    assertThat(image).doesNotExist();
+    lumeo.fails(2, "-O raw", "volume copy photos photos.img");
+    lumeo.fails(2, "is a URL", "volume copy photos https://db1:9000/backups");
+  }
+}
