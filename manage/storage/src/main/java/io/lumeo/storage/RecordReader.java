@@ -43,6 +43,7 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
 
   private static final Map<Class<?>, List<Class<?>>> SUBTYPES = new ConcurrentHashMap<>();
   private static final Map<RecordComponent, Boolean> NULLABLE = new ConcurrentHashMap<>();
+  private static final Map<Class<?>, Map<String, Object>> CONSTANTS = new ConcurrentHashMap<>();
 
   /// Reads a record, or the subtype of a sealed interface that the tree selects.
   Object object(@Nullable Object tree, Class<?> declared) throws InvalidJson {
@@ -83,7 +84,7 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
     var known = type.components().keySet();
     for (var name : fields.keySet()) {
       if (Records.TYPE.equals(name) && type.typeName().isPresent()) {
-        oneOf("field 'type'", fields.get(name), List.of(type.typeName().get()), word -> word);
+        oneOf("field 'type'", fields.get(name), Map.of(type.typeName().get(), type));
       } else if (!known.contains(name)) {
         throw new InvalidJson(
             "field '%s' is not known; known are %s".formatted(name, String.join(", ", known)));
@@ -110,6 +111,9 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
 
   /// @param what holds the value, for messages: `field 'tags'`
   private Object value(String what, @Nullable Object tree, Type type) throws InvalidJson {
+    if (type == String.class && tree instanceof String) {
+      return tree; // most values are
+    }
     var raw = raw(type);
     if (raw == Optional.class) {
       return Optional.of(value(what, tree, typeArgument(type, 0)));
@@ -135,21 +139,23 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
   }
 
   private Object map(String what, Map<?, ?> tree, Type type) throws InvalidJson {
-    var map = new LinkedHashMap<String, Object>();
+    Map<String, Object> map = raw(type) == SortedMap.class ? new TreeMap<>() : new LinkedHashMap<>();
+    var each = "a value of " + what;
+    var valueType = typeArgument(type, 1);
     for (var entry : tree.entrySet()) {
-      map.put(
-          String.valueOf(entry.getKey()),
-          value("a value of " + what, entry.getValue(), typeArgument(type, 1)));
+      map.put(String.valueOf(entry.getKey()), value(each, entry.getValue(), valueType));
     }
-    return raw(type) == SortedMap.class
-        ? Collections.unmodifiableSortedMap(new TreeMap<>(map))
+    return map instanceof SortedMap<String, Object> sorted
+        ? Collections.unmodifiableSortedMap(sorted)
         : Collections.unmodifiableMap(map);
   }
 
   private Object items(String what, List<?> tree, Type type) throws InvalidJson {
     var items = new ArrayList<Object>(tree.size());
+    var each = "an item of " + what;
+    var itemType = typeArgument(type, 0);
     for (var item : tree) {
-      items.add(value("an item of " + what, item, typeArgument(type, 0)));
+      items.add(value(each, item, itemType));
     }
     if (raw(type) == SortedSet.class) {
       return Collections.unmodifiableSortedSet(new TreeSet<>(items));
@@ -164,8 +170,7 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
     if (type == String.class) {
       return text;
     } else if (type.isEnum()) {
-      List<Object> constants = List.of((Object[]) type.getEnumConstants());
-      return oneOf(what, text, constants, constant -> Records.word((Enum<?>) constant));
+      return oneOf(what, text, CONSTANTS.computeIfAbsent(type, RecordReader::constants));
     } else if (type == Instant.class) {
       return Records.instant(what, text);
     } else if (type == LocalDate.class) {
@@ -201,16 +206,23 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
     };
   }
 
-  private static <T> T oneOf(
-      String what, @Nullable Object given, List<T> choices, Function<T, String> word)
-      throws InvalidJson {
-    for (var choice : choices) {
-      if (word.apply(choice).equals(given)) {
-        return choice;
-      }
+  /// By their words, in the order of their declaration.
+  private static Map<String, Object> constants(Class<?> type) {
+    var constants = new LinkedHashMap<String, Object>();
+    for (var constant : type.getEnumConstants()) {
+      constants.put(Records.word((Enum<?>) constant), constant);
     }
-    var words = String.join(", ", choices.stream().map(word).toList());
-    throw new InvalidJson("%s must be one of %s, not '%s'".formatted(what, words, given));
+    return constants;
+  }
+
+  private static Object oneOf(String what, @Nullable Object given, Map<String, Object> choices)
+      throws InvalidJson {
+    var choice = given == null ? null : choices.get(given);
+    if (choice == null) {
+      var words = String.join(", ", choices.keySet());
+      throw new InvalidJson("%s must be one of %s, not '%s'".formatted(what, words, given));
+    }
+    return choice;
   }
 
   private Class<?> raw(Type type) {

@@ -3,10 +3,10 @@ package io.lumeo.storage;
 import io.lumeo.block.IsoInstant;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
+import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -38,8 +38,8 @@ public final class Records {
   /// The field that says which subtype of a sealed interface an object is.
   public static final String TYPE = "type";
 
-  private static final Instant EARLIEST = Instant.parse("0001-01-01T00:00:00Z");
-  private static final Instant LATEST = Instant.parse("9999-12-31T00:00:00Z");
+  private static final Instant EARLIEST = IsoInstant.parse("0001-01-01T00:00:00Z");
+  private static final Instant LATEST = IsoInstant.parse("9999-12-31T00:00:00Z");
 
   private Records() {}
 
@@ -143,11 +143,11 @@ public final class Records {
   /// @param name what has this text, for the message: `field 'until'`
   public static Instant instant(String name, String text) throws InvalidJson {
     try {
-      var instant = Instant.parse(text);
+      var instant = IsoInstant.parse(text);
       if (!instant.isBefore(EARLIEST) && !instant.isAfter(LATEST)) {
         return instant;
       }
-    } catch (DateTimeParseException _) {
+    } catch (DateTimeException _) {
       // It is refused with the same words.
     }
     throw new InvalidJson(

@@ -48,7 +48,7 @@ final class AuditNames {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        Optional.empty(),
+        List.of(),
         Optional.empty(),
         Optional.empty(),
         OptionalLong.empty(),

@@ -131,7 +131,7 @@ final class RecordResources implements ResourceGroup {
             Optional.empty(),
             Optional.empty(),
             call.query("actor"),
-            call.query("verb"),
+            call.query("verb").stream().toList(),
             Optional.empty(),
             call.word("result", AuditResult.class, "'%s' is no result; it is one of %s"),
             call.number("after").map(OptionalLong::of).orElse(OptionalLong.empty()),

@@ -92,7 +92,7 @@ public final class PendingChange {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            Optional.of(intent.change()),
+            List.of(intent.change()),
             Optional.empty(),
             Optional.empty(),
             OptionalLong.empty(),

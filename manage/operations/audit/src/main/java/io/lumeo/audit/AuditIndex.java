@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.StringJoiner;
 import org.jdbi.v3.core.Handle;
 
 /// The audit log's search index in the state file, and a second witness of every hash. Old records
@@ -34,7 +35,8 @@ public final class AuditIndex {
             sequence INTEGER NOT NULL REFERENCES audit_record (sequence),
             PRIMARY KEY (target, sequence)
           ) WITHOUT ROWID;
-          """);
+          """,
+          "CREATE INDEX audit_record_verb ON audit_record (verb)");
 
   private static final String HAS_TARGET =
       "sequence IN (SELECT sequence FROM audit_target WHERE target = ?)";
@@ -70,15 +72,6 @@ public final class AuditIndex {
     query.from().ifPresent(from -> conditions.put("time_millis >= ?", from.toEpochMilli()));
     query.until().ifPresent(until -> conditions.put("time_millis < ?", until.toEpochMilli()));
     query.actor().ifPresent(actor -> conditions.put("actor = ?", actor));
-    query
-        .verb()
-        .ifPresent(verb -> {
-          if (verb.endsWith(".")) {
-            conditions.put("verb LIKE ? ESCAPE '!'", escapeLike(verb) + "%");
-          } else {
-            conditions.put("verb = ?", verb);
-          }
-        });
     query.result().ifPresent(result -> conditions.put("result = ?", result.word()));
     query.target().ifPresent(target -> conditions.put(HAS_TARGET, target));
     query.before().ifPresent(before -> conditions.put("sequence < ?", before));
@@ -87,8 +80,12 @@ public final class AuditIndex {
         .map(text -> "%" + escapeLike(text.toLowerCase(Locale.ROOT)) + "%")
         .ifPresent(pattern -> conditions.put("lower(line) LIKE ? ESCAPE '!'", pattern));
     var values = new ArrayList<>(conditions.values());
+    var clauses = new ArrayList<>(conditions.keySet());
+    if (!query.verbs().isEmpty()) {
+      clauses.add(hasVerb(query.verbs(), values));
+    }
     values.add(query.limit());
-    var where = conditions.isEmpty() ? "" : " WHERE " + String.join(" AND ", conditions.keySet());
+    var where = clauses.isEmpty() ? "" : " WHERE " + String.join(" AND ", clauses);
     return database.read(handle ->
         handle
             .select(
@@ -97,6 +94,17 @@ public final class AuditIndex {
             .mapTo(String.class)
             .map(AuditLine::read)
             .list());
+  }
+
+  /// The condition for any of these verbs; adds its values. As a subquery it reads the index of
+  /// verbs alone, and none of the lines that do not match.
+  private static String hasVerb(List<String> verbs, List<Object> values) {
+    var any = new StringJoiner(" OR ", "sequence IN (SELECT sequence FROM audit_record WHERE ", ")");
+    for (var verb : verbs) {
+      any.add(verb.endsWith(".") ? "verb LIKE ? ESCAPE '!'" : "verb = ?");
+      values.add(verb.endsWith(".") ? escapeLike(verb) + "%" : verb);
+    }
+    return any.toString();
   }
 
   /// The number of the oldest record that is known here; 0 when there is none.

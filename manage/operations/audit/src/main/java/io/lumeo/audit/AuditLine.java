@@ -119,7 +119,8 @@ final class AuditLine {
     };
   }
 
-  private static String quoted(String text) {
+  /// A string as it stands in a line.
+  static String quoted(String text) {
     var quoted = new StringBuilder("\"");
     for (int c : text.codePoints().toArray()) {
       if (c == '"' || c == '\\') {

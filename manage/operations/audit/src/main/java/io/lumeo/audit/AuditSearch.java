@@ -1,5 +1,7 @@
 package io.lumeo.audit;
 
+import java.util.stream.Stream;
+import java.util.Optional;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
@@ -13,11 +15,18 @@ import java.util.OptionalLong;
 final class AuditSearch {
   private final AuditQuery query;
   private final long before;
+
+  /// What a matching line contains: all of the words, and the beginning of one of the verbs.
+  private final List<String> words;
+
+  private final List<String> verbs;
   private final List<AuditRecord> found = new ArrayList<>();
 
   private AuditSearch(AuditQuery query, long before) {
     this.query = query;
     this.before = before;
+    words = Stream.of(query.actor(), query.target(), query.result().map(AuditResult::word)).flatMap(Optional::stream).map(AuditLine::quoted).toList();
+    verbs = query.verbs().stream().map(AuditLine::quoted).map(verb -> verb.substring(0, verb.length() - 1)).toList();
   }
 
   /// The records that fit, the latest first.
@@ -52,12 +61,15 @@ final class AuditSearch {
     try (var lines = new AuditLines(segment.file())) {
       boolean isFirst = true;
       for (var line = lines.next(); line.ended(); line = lines.next()) {
+        var text = line.text();
+        if (!isFirst && !mayFit(text)) {
+          continue;
+        }
         var link = line.link();
         if (link.isPresent() && link.get().sequence() >= before) {
           break;
         }
         if (link.isPresent()) {
-          var text = line.text();
           var item = AuditLine.read(text);
           goesOn &= !isFirst || query.from().isEmpty() || item.time().isAfter(query.from().get());
           isFirst = false;
@@ -74,20 +86,23 @@ final class AuditSearch {
     return goesOn && found.size() < query.limit();
   }
 
+  /// Whether a line has the wanted words at all. Most have not, and are neither hashed nor parsed.
+  private boolean mayFit(String line) {
+    return words.stream().allMatch(line::contains)
+        && (verbs.isEmpty() || verbs.stream().anyMatch(line::contains))
+        && (query.text().isEmpty() || lower(line).contains(lower(query.text().get())));
+  }
+
   private boolean fits(AuditRecord item, String line) {
     var entry = item.entry();
     return query.from().stream().noneMatch(item.time()::isBefore)
         && query.until().stream().allMatch(item.time()::isBefore)
         && query.actor().stream().allMatch(entry.actor()::equals)
-        && query.verb().stream().allMatch(verb -> isVerb(entry.verb(), verb))
+        && (query.verbs().isEmpty() || query.verbs().stream().anyMatch(verb -> AuditQuery.isVerb(entry.verb(), verb)))
         && query.result().stream().allMatch(entry.result()::equals)
         && query.target().stream().allMatch(entry.targets()::contains)
         && isBefore(query.before(), item.sequence())
         && query.text().stream().allMatch(text -> lower(line).contains(lower(text)));
-  }
-
-  private static boolean isVerb(String verb, String wanted) {
-    return wanted.endsWith(".") ? verb.startsWith(wanted) : verb.equals(wanted);
   }
 
   private static boolean isBefore(OptionalLong limit, long sequence) {

@@ -1,6 +1,7 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.forecasts.Event;
@@ -16,6 +17,22 @@ import java.util.Set;
 
 /// Derives forecast events (one-time steps in usage) from the audit log. Pure.
 final class AuditEvents {
+  /// By verbs, as [AuditQuery] matches them.
+  private static final Map<String, Event.Kind> KINDS =
+      Map.of(
+          "volume.trim", Event.Kind.TRIM,
+          "volume.rollback", Event.Kind.RESTORE,
+          "trash.purge", Event.Kind.SNAPSHOT_DELETION,
+          "snapshot.purge", Event.Kind.SNAPSHOT_DELETION,
+          "volume.purge", Event.Kind.SNAPSHOT_DELETION,
+          "volume.extend", Event.Kind.EXTENSION,
+          "snapshot.extend", Event.Kind.EXTENSION,
+          "pool.extend", Event.Kind.EXTENSION,
+          "grow.", Event.Kind.EXTENSION);
+
+  /// The verbs of the records that can be events.
+  static final List<String> VERBS = List.copyOf(KINDS.keySet());
+
   private AuditEvents() {}
 
   /// The events of a host's pools and volumes, by uuid.
@@ -41,15 +58,9 @@ final class AuditEvents {
 
   /// The event kind of an audit verb; intent lines have none.
   private static Optional<Event.Kind> kind(String verb) {
-    return switch (verb) {
-      case "grow.delegate" -> Optional.empty(); // it only says who is to extend
-      case "volume.trim" -> Optional.of(Event.Kind.TRIM);
-      case "volume.rollback" -> Optional.of(Event.Kind.RESTORE);
-      case "trash.purge", "snapshot.purge", "volume.purge" ->
-          Optional.of(Event.Kind.SNAPSHOT_DELETION);
-      case "volume.extend", "snapshot.extend", "pool.extend" -> Optional.of(Event.Kind.EXTENSION);
-      default -> verb.startsWith("grow.") ? Optional.of(Event.Kind.EXTENSION) : Optional.empty();
-    };
+    return verb.equals("grow.delegate") // it only says who is to extend
+        ? Optional.empty()
+        : KINDS.entrySet().stream().filter(kind -> AuditQuery.isVerb(verb, kind.getKey())).map(Map.Entry::getValue).findAny();
   }
 
   /// The objects whose usage changed: the target and its pools. Extensions are a group's normal

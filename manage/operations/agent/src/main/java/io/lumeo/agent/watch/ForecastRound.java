@@ -108,7 +108,7 @@ final class ForecastRound implements PeriodicJob {
       Configuration configuration,
       Instant now) {
     var from = now.minus(HISTORY);
-    var events = AuditEvents.of(audit.apply(since(from)), inventory);
+    var events = AuditEvents.of(audit.apply(since(from).withVerbs(AuditEvents.VERBS)), inventory);
     rules
         .events(inventory, from)
         .forEach((pool, changes) ->

@@ -74,7 +74,7 @@ final class ReportBuilder {
   private final List<HostStatus> hosts;
   private final List<Inventory> inventories;
   private final Map<String, HostForecast> outlooks = new HashMap<>();
-  private final List<AuditRecord> records;
+  private final List<AuditRecord> trims;
   private final List<TuningResult> measured;
   private final AlertSettings alerts;
 
@@ -114,7 +114,7 @@ final class ReportBuilder {
     for (var inventory : inventories) {
       sources.outlooks().apply(inventory.system()).ifPresent(it -> outlooks.put(it.host(), it));
     }
-    records = sources.audit().apply(ForecastRound.since(from));
+    trims = sources.audit().apply(ForecastRound.since(from).withVerbs(List.of("volume.trim")));
     measured = MeasuredLimits.all(sources.database());
     alerts = AlertMapping.settings(configuration, inventories);
   }
@@ -308,7 +308,7 @@ final class ReportBuilder {
   }
 
   private long reclaimedBytes(String host) {
-    return records.stream()
+    return trims.stream()
         .map(AuditRecord::entry)
         .filter(entry -> host.equals(hostOf(entry)))
         .mapToLong(entry -> TrimGain.in(entry).orElse(0))
@@ -385,13 +385,24 @@ final class ReportBuilder {
         trouble.since());
   }
 
+  /// The latest ones. Records are read page by page, as a week may have many thousands.
   private List<ReportedAction> actions() {
-    return records.stream()
-        .filter(record -> !record.entry().isIntent())
-        .map(this::action)
-        .filter(action -> action.host().isEmpty() || isAbout(action.host()))
-        .limit(MOST_DEEDS)
-        .toList();
+    var actions = new ArrayList<ReportedAction>();
+    var query = ForecastRound.since(from).limitedTo(MOST_DEEDS);
+    while (actions.size() < MOST_DEEDS) {
+      var page = sources.audit().apply(query);
+      page.stream()
+          .filter(record -> !record.entry().isIntent())
+          .map(this::action)
+          .filter(action -> action.host().isEmpty() || isAbout(action.host()))
+          .limit(MOST_DEEDS - actions.size())
+          .forEach(actions::add);
+      if (page.size() < query.limit()) {
+        break;
+      }
+      query = query.olderThan(page.getLast().sequence());
+    }
+    return actions;
   }
 
   private ReportedAction action(AuditRecord record) {

@@ -1,5 +1,6 @@
 package io.lumeo.agent.watch;
 
+import java.util.Collections;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.audit.AuditEntry;
@@ -64,7 +65,10 @@ class ForecastsTest {
   }
 
   private List<AuditRecord> find(AuditQuery query) {
-    return List.copyOf(audit);
+    return audit.reversed().stream()
+        .filter(record -> query.verbs().isEmpty() || query.verbs().stream().anyMatch(verb -> AuditQuery.isVerb(record.entry().verb(), verb)))
+        .limit(query.limit())
+        .toList();
   }
 
   /// A month in which the pool of `db1` grew by a GiB a day, up to what `host` says now.
@@ -163,6 +167,8 @@ class ForecastsTest {
     month(host, 15, 20);
     audit.add(
         record(NOW.minus(Duration.ofDays(10)), "volume.rollback", AuditResult.DONE, "data-uuid"));
+    // However many snapshots were taken since.
+    audit.addAll(Collections.nCopies(20_000, record(NOW, "snapshot.create", AuditResult.DONE, "data-uuid")));
     monitors.look(host.seen(NOW));
     round.perform(NOW);
     var outlook =

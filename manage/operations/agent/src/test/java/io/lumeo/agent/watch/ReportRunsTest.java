@@ -1,5 +1,6 @@
 package io.lumeo.agent.watch;
 
+import io.lumeo.reports.ReportedAction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.icegreen.greenmail.util.GreenMail;
@@ -294,6 +295,24 @@ class ReportRunsTest {
           .containsPattern("a-1 \\| kept \\| newest of day .*1 of 2 daily")
           .containsPattern("a-3 \\| goes next \\| day .* is past the 2 daily");
       assertThat(HtmlReport.of(report)).contains("goes next", "is past the 2 daily that are kept");
+    }
+  }
+
+  @Test
+  void theLatestActionsAreFoundAmongTheirIntents() throws IOException {
+    try (var station = station("reports: [{name: all, schedule: '@daily'}]\n")) {
+      for (var i = 1; i <= 205; i++) {
+        done(station, "begin.snapshot.create", "db1: about to");
+        done(station, "snapshot.create", "db1: " + i);
+      }
+      var demand = new OnDemandMonitoring(station.configuration, station.database, List.of());
+
+      assertThat(demand.report(settings(station, "all"), Duration.ofDays(1), station.now).done())
+          .extracting(ReportedAction::detail)
+          .doesNotHaveDuplicates()
+          .hasSize(200)
+          .startsWith("205")
+          .endsWith("6");
     }
   }
 
