@@ -10,6 +10,7 @@ module io.lumeo.server {
   requires transitive io.lumeo.thin;
   requires transitive ch.qos.logback.classic;
   requires transitive ch.qos.logback.core;
+  requires io.lumeo.buckets;
   requires io.lumeo.cluster.node;
   requires transitive org.slf4j;
   requires static transitive org.jspecify;

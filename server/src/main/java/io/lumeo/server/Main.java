@@ -1,6 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.agent.watch.Watch;
+import io.lumeo.buckets.S3Store;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
@@ -10,6 +11,7 @@ import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.AllCommands;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cli.pools.QuickStart;
+import io.lumeo.cluster.network.Cryptography;
 import io.lumeo.cluster.protocol.Peer;
 import java.util.List;
 import java.util.stream.Stream;
@@ -30,6 +32,9 @@ public final class Main {
   /// Does what the words say, as the last thing that the process does.
   static void run(ProcessEnvironment environment, String[] typed) {
     var arguments = Lumeo.words(typed);
+    if (List.of(arguments).contains("bucket") && S3Store.usesTls(environment.environment())) {
+      Cryptography.register();
+    }
     var console = Console.system();
     var shutdown = new Shutdown();
     var entries = entries(environment, console, shutdown);

@@ -3,6 +3,9 @@ package io.lumeo.server;
 import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cli.operations.WarmUp;
+import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.network.Cryptography;
+import io.lumeo.cluster.node.ClusterFolder;
 import io.lumeo.cluster.node.LocalCluster;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -10,8 +13,9 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.Map;
 
-/// Trains `bucket list` on the S3 of a cluster, for the cache of [its
+/// Trains `bucket list` on the S3 of a cluster, and over TLS, for the cache of [its
 /// lists][TrainingOfClusterLists].
 final class TrainingOfBuckets {
   private static final String VARIABLES = "s3.env";
@@ -44,6 +48,17 @@ final class TrainingOfBuckets {
       var nameAndValue = line.substring(EXPORT.length()).split("=", 2);
       variables.put(nameAndValue[0], nameAndValue[1]);
     }
+    list(variables, folder);
+    Cryptography.register();
+    var credentials = new ClusterFolder(folder).credentials();
+    try (var server = new EmptyBucket(Credentials.load(credentials))) {
+      variables.put("AWS_ENDPOINT_URL", server.url());
+      variables.put("AWS_CA_BUNDLE", credentials.resolve("authority.pem").toString());
+      list(variables, folder);
+    }
+  }
+
+  private static void list(Map<String, String> variables, Path folder) throws IOException {
     WarmUp.with(variables, folder).commands(Training.silent(), "bucket list s3://trained");
   }
 }

@@ -32,9 +32,16 @@ final class TrainingOfClusterLists {
         "client rules",
         "access-key list");
     WarmUp.withSystemIn(Path.of(arguments[0]))
-        .commands(Training.silent(), "volume list", "snapshot list", "forecast", "cluster status");
+        .commands(
+            Training.silent(),
+            "volume list",
+            "snapshot list",
+            "forecast",
+            "doctor",
+            "cluster status");
     WarmUp.in(Path.of(arguments[0]))
-        .commandsOnState(Training.silent(), "forecast", "policy list", "audit list", "alerts list");
+        .commandsOnState(
+            Training.silent(), "forecast", "policy list", "audit list", "alerts list", "report");
     TrainingOfBuckets.list(Path.of(arguments[0]));
     Main.main(new String[] {"ls", "--dir", arguments[0]});
   }

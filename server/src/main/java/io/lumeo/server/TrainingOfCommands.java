@@ -2,7 +2,6 @@ package io.lumeo.server;
 
 import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.operations.ProcessEnvironment;
-import io.lumeo.cli.operations.WarmUp;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -28,6 +27,5 @@ final class TrainingOfCommands {
         "pool status --output yaml",
         "snapshot delete before",
         "volume delete copy --now --yes");
-    WarmUp.in(directory).commands(Training.silent(), "doctor", "doctor --output=json");
   }
 }

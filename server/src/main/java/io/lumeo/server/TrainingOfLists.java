@@ -23,7 +23,10 @@ final class TrainingOfLists {
     "policy list",
     "policy next",
     "audit list",
+    "snapshot changes trained@latest",
     "config history",
+    "config check",
+    "config diff",
     "grow explain",
     "forecast"
   };
@@ -47,12 +50,15 @@ final class TrainingOfLists {
   public static void main(String[] arguments) throws IOException {
     var served = Path.of(arguments[0]);
     Training.runOn(served, LISTS);
-    Training.runOn(served, "alerts list");
+    Training.runOn(served, "alerts list", "report", "report --html");
     Training.runOn(served.resolve(UNSERVED), LISTS);
     Training.runOn(served.resolve(UNSERVED), "retention explain");
     WarmUp.in(served)
-        .commands(Training.silent(), "host show", "host usage", "volume list", "forecast");
-    WarmUp.withSystemIn(served).commands(Training.silent(), "volume list", "forecast");
+        .commands(
+            Training.silent(), "host show", "host usage", "volume list", "forecast", "doctor");
+    WarmUp.withSystemIn(served)
+        .commands(Training.silent(), "volume list", "forecast", "doctor --output json");
+    WarmUp.withSystemIn(served.resolve(UNSERVED)).commands(Training.silent(), "doctor");
     // Once by the real entry: a class that the cache lacks is searched for in the archives.
     Main.main(new String[] {"ls", "--dir", served.toString()});
   }

@@ -47,7 +47,7 @@ class QuickParserTest {
             .filter(spec ->
                 spec.name()
                     .matches(
-                        "explain|extents|forecast|history|list|next|nodes|rules|show|status|usage"))
+                        "changes|diff|doctor|explain|extents|forecast|history|list|next|nodes|report|rules|show|status|usage"))
             .filter(spec -> !name(spec).getFirst().equals("lvm"))
             .toList();
     var left = new ArrayList<List<String>>();

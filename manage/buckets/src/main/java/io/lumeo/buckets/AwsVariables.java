@@ -3,6 +3,7 @@ package io.lumeo.buckets;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Denied;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -38,7 +39,7 @@ final class AwsVariables {
   /// The URL of a bucket, without a slash at its end. Amazon has the bucket in the host name,
   /// unless a dot in it would not match the certificate; all others have it in the path.
   String urlOf(String bucket) throws InvalidArgument {
-    var endpoint = first("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+    var endpoint = endpoint();
     if (endpoint.isPresent()) {
       return origin(endpoint.get()) + "/" + bucket;
     }
@@ -48,13 +49,21 @@ final class AwsVariables {
         : "https://%s.%s".formatted(bucket, host);
   }
 
+  boolean usesTls() {
+    return endpoint().filter(url -> url.startsWith("http:")).isEmpty();
+  }
+
+  private Optional<String> endpoint() {
+    return first("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+  }
+
   /// Trusts the certificates of `AWS_CA_BUNDLE` alone; empty for the system's.
   Optional<SSLContext> trust() throws InvalidArgument {
     var file = environment.apply("AWS_CA_BUNDLE");
     if (file.isEmpty()) {
       return Optional.empty();
     }
-    try (var pem = Files.newInputStream(Path.of(file.get()))) {
+    try (var pem = new BufferedInputStream(Files.newInputStream(Path.of(file.get())))) {
       var trusted = KeyStore.getInstance(KeyStore.getDefaultType());
       trusted.load(null, null);
       for (var certificate : CertificateFactory.getInstance("X.509").generateCertificates(pem)) {

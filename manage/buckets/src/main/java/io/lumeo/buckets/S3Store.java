@@ -81,7 +81,7 @@ public final class S3Store implements ObjectStore, AutoCloseable {
     bucketUrl = variables.urlOf(place.bucket());
     var client =
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECTING);
-    if (bucketUrl.startsWith("https:")) {
+    if (variables.usesTls()) {
       variables.trust().ifPresent(client::sslContext);
     } else {
       client.sslContext(trustingNobody()).sslParameters(new SSLParameters());
@@ -107,6 +107,11 @@ public final class S3Store implements ObjectStore, AutoCloseable {
       BucketUrl place, Function<String, Optional<String>> environment, InstantSource clock)
       throws StorageFailure {
     return new S3Store(place, new AwsVariables(environment), clock, FIRST_PAUSE);
+  }
+
+  /// Whether the endpoint of the `AWS_*` variables is asked over TLS.
+  public static boolean usesTls(Function<String, Optional<String>> environment) {
+    return new AwsVariables(environment).usesTls();
   }
 
   @Override

@@ -139,7 +139,8 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
   }
 
   private Object map(String what, Map<?, ?> tree, Type type) throws InvalidJson {
-    Map<String, Object> map = raw(type) == SortedMap.class ? new TreeMap<>() : new LinkedHashMap<>();
+    Map<String, Object> map =
+        raw(type) == SortedMap.class ? new TreeMap<>() : new LinkedHashMap<>();
     var each = "a value of " + what;
     var valueType = typeArgument(type, 1);
     for (var entry : tree.entrySet()) {

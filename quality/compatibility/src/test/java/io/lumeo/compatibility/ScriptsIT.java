@@ -178,6 +178,11 @@ class ScriptsIT {
     var hosts = Files.writeString(scratch.resolve("hosts.yaml"), "hosts: [{kind: lumeofs}]");
     assertThat(run(lumeo, root(), "ls", "--config", hosts).stdout())
         .contains("/cluster-lists-25", "-Dlumeo.boringssl=true");
+    assertThat(run(lumeo, root(), "--debug", "client", "list").stdout())
+        .contains("/cluster-lists-25");
+    for (var list : List.of("--debug volume list", "doctor", "report --html", "config diff")) {
+      assertThat(run(lumeo, root(), (Object[]) list.split(" ", -1)).stdout()).contains("/lists-25");
+    }
     assertThat(run(lumeo, root(), "ls", "--dir", scratch).stdout()).contains("/lists-25");
     assertThat(run(lumeo, root(), "cluster", "rebalance").stdout()).doesNotContain("lists-25");
   }

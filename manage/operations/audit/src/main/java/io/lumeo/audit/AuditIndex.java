@@ -99,7 +99,8 @@ public final class AuditIndex {
   /// The condition for any of these verbs; adds its values. As a subquery it reads the index of
   /// verbs alone, and none of the lines that do not match.
   private static String hasVerb(List<String> verbs, List<Object> values) {
-    var any = new StringJoiner(" OR ", "sequence IN (SELECT sequence FROM audit_record WHERE ", ")");
+    var any =
+        new StringJoiner(" OR ", "sequence IN (SELECT sequence FROM audit_record WHERE ", ")");
     for (var verb : verbs) {
       any.add(verb.endsWith(".") ? "verb LIKE ? ESCAPE '!'" : "verb = ?");
       values.add(verb.endsWith(".") ? escapeLike(verb) + "%" : verb);

@@ -9,8 +9,8 @@ import java.util.OptionalLong;
 ///
 /// @param from the earliest time, included
 /// @param until the latest time, excluded
-/// @param verbs any of these, or any at all if there are none; each is a whole verb, or the beginning
-///   of one when it ends with `.`: `snapshot.`
+/// @param verbs any of these, or any at all if there are none; each is a whole verb, or the
+///   beginning of one when it ends with `.`: `snapshot.`
 /// @param before only records with a lower sequence than this
 /// @param text only those that say this anywhere, in any case
 /// @param limit at most so many
@@ -38,7 +38,16 @@ public record AuditQuery(
       Optional<String> target,
       Optional<AuditResult> result,
       int limit) {
-    this(from, until, actor, verb.stream().toList(), target, result, OptionalLong.empty(), Optional.empty(), limit);
+    this(
+        from,
+        until,
+        actor,
+        verb.stream().toList(),
+        target,
+        result,
+        OptionalLong.empty(),
+        Optional.empty(),
+        limit);
   }
 
   /// The same, with at most so many.
@@ -53,7 +62,8 @@ public record AuditQuery(
 
   /// The same, for the records before the one of that sequence.
   public AuditQuery olderThan(long sequence) {
-    return new AuditQuery(from, until, actor, verbs, target, result, OptionalLong.of(sequence), text, limit);
+    return new AuditQuery(
+        from, until, actor, verbs, target, result, OptionalLong.of(sequence), text, limit);
   }
 
   /// Whether a verb is the wanted one, or begins with it if that ends with a dot.

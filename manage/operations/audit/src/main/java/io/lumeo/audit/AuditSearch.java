@@ -1,14 +1,14 @@
 package io.lumeo.audit;
 
-import java.util.stream.Stream;
-import java.util.Optional;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /// Searches the log files for records no longer indexed, newest file first, skipping files that
 /// cannot match.
@@ -25,8 +25,16 @@ final class AuditSearch {
   private AuditSearch(AuditQuery query, long before) {
     this.query = query;
     this.before = before;
-    words = Stream.of(query.actor(), query.target(), query.result().map(AuditResult::word)).flatMap(Optional::stream).map(AuditLine::quoted).toList();
-    verbs = query.verbs().stream().map(AuditLine::quoted).map(verb -> verb.substring(0, verb.length() - 1)).toList();
+    words =
+        Stream.of(query.actor(), query.target(), query.result().map(AuditResult::word))
+            .flatMap(Optional::stream)
+            .map(AuditLine::quoted)
+            .toList();
+    verbs =
+        query.verbs().stream()
+            .map(AuditLine::quoted)
+            .map(verb -> verb.substring(0, verb.length() - 1))
+            .toList();
   }
 
   /// The records that fit, the latest first.
@@ -98,7 +106,8 @@ final class AuditSearch {
     return query.from().stream().noneMatch(item.time()::isBefore)
         && query.until().stream().allMatch(item.time()::isBefore)
         && query.actor().stream().allMatch(entry.actor()::equals)
-        && (query.verbs().isEmpty() || query.verbs().stream().anyMatch(verb -> AuditQuery.isVerb(entry.verb(), verb)))
+        && (query.verbs().isEmpty()
+            || query.verbs().stream().anyMatch(verb -> AuditQuery.isVerb(entry.verb(), verb)))
         && query.result().stream().allMatch(entry.result()::equals)
         && query.target().stream().allMatch(entry.targets()::contains)
         && isBefore(query.before(), item.sequence())

@@ -129,9 +129,12 @@ class AuditLogTest {
           .containsExactly("snapshot.remove", "snapshot.create");
       assertThat(verbsBothWays(journal, query("snapshot.create", null, null, null)))
           .containsExactly("snapshot.create");
-      assertThat(verbsBothWays(journal, all.withVerbs(List.of("grow.", "snapshot.create", "snapshot"))))
+      assertThat(
+              verbsBothWays(
+                  journal, all.withVerbs(List.of("grow.", "snapshot.create", "snapshot"))))
           .containsExactly("grow.volume", "snapshot.create");
-      assertThat(verbsBothWays(journal, all.olderThan(3).limitedTo(1))).containsExactly("snapshot.remove");
+      assertThat(verbsBothWays(journal, all.olderThan(3).limitedTo(1)))
+          .containsExactly("snapshot.remove");
       assertThat(verbsBothWays(journal, query(null, "token:ci", null, null)))
           .containsExactly("grow.volume");
       assertThat(verbsBothWays(journal, query(null, null, "uuid-9", null)))

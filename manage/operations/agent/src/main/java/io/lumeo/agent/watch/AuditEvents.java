@@ -60,7 +60,10 @@ final class AuditEvents {
   private static Optional<Event.Kind> kind(String verb) {
     return verb.equals("grow.delegate") // it only says who is to extend
         ? Optional.empty()
-        : KINDS.entrySet().stream().filter(kind -> AuditQuery.isVerb(verb, kind.getKey())).map(Map.Entry::getValue).findAny();
+        : KINDS.entrySet().stream()
+            .filter(kind -> AuditQuery.isVerb(verb, kind.getKey()))
+            .map(Map.Entry::getValue)
+            .findAny();
   }
 
   /// The objects whose usage changed: the target and its pools. Extensions are a group's normal

@@ -1,6 +1,5 @@
 package io.lumeo.agent.watch;
 
-import java.util.Collections;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.audit.AuditEntry;
@@ -26,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -66,7 +66,10 @@ class ForecastsTest {
 
   private List<AuditRecord> find(AuditQuery query) {
     return audit.reversed().stream()
-        .filter(record -> query.verbs().isEmpty() || query.verbs().stream().anyMatch(verb -> AuditQuery.isVerb(record.entry().verb(), verb)))
+        .filter(record ->
+            query.verbs().isEmpty()
+                || query.verbs().stream()
+                    .anyMatch(verb -> AuditQuery.isVerb(record.entry().verb(), verb)))
         .limit(query.limit())
         .toList();
   }
@@ -168,7 +171,8 @@ class ForecastsTest {
     audit.add(
         record(NOW.minus(Duration.ofDays(10)), "volume.rollback", AuditResult.DONE, "data-uuid"));
     // However many snapshots were taken since.
-    audit.addAll(Collections.nCopies(20_000, record(NOW, "snapshot.create", AuditResult.DONE, "data-uuid")));
+    audit.addAll(
+        Collections.nCopies(20_000, record(NOW, "snapshot.create", AuditResult.DONE, "data-uuid")));
     monitors.look(host.seen(NOW));
     round.perform(NOW);
     var outlook =

@@ -1,6 +1,5 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.reports.ReportedAction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.icegreen.greenmail.util.GreenMail;
@@ -22,6 +21,7 @@ import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.reports.HtmlReport;
 import io.lumeo.reports.MarkdownReport;
+import io.lumeo.reports.ReportedAction;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

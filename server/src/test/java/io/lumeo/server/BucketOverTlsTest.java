@@ -1,0 +1,92 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.buckets.BucketUrl;
+import io.lumeo.buckets.ObjectStore;
+import io.lumeo.buckets.S3Store;
+import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.network.Cryptography;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.Security;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// A bucket's server is trusted by the same rules with the JDK's TLS and with BoringSSL.
+@Isolated("it changes the providers of the process")
+class BucketOverTlsTest {
+  @TempDir Path folder;
+
+  @AfterEach
+  void unregister() {
+    System.clearProperty("lumeo.boringssl");
+    Security.removeProvider("Conscrypt");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"SunJSSE", "Conscrypt"})
+  void itsAuthorityAndItsNameMustBeRight(String provider)
+      throws IOException, GeneralSecurityException, StorageFailure {
+    var ours = certificates("ours");
+    var others = certificates("others");
+    System.setProperty("lumeo.boringssl", String.valueOf(provider.equals("Conscrypt")));
+    Cryptography.register();
+    assertThat(SSLContext.getInstance("TLS").getProvider().getName()).isEqualTo(provider);
+
+    try (var server = new EmptyBucket(Credentials.load(ours))) {
+      assertThat(list(server.url(), ours)).isEmpty();
+
+      assertThatThrownBy(() -> list(server.url(), others))
+          .isInstanceOf(StorageFailure.Denied.class)
+          .hasMessageContaining("is not trusted");
+      var address = InetAddress.getByName("localhost").getHostAddress();
+      var byAddress =
+          server.url().replace("localhost", address.contains(":") ? "[" + address + "]" : address);
+      assertThatThrownBy(() -> list(byAddress, ours))
+          .isInstanceOf(StorageFailure.Denied.class)
+          .hasMessageMatching("(?i).*is not trusted .No subject ?alt.*");
+    }
+  }
+
+  private Path certificates(String cluster) throws IOException {
+    var shape = new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback());
+    return LocalCluster.create(new ClusterFolder(folder.resolve(cluster)), shape)
+        .folder()
+        .credentials();
+  }
+
+  private static List<ObjectStore.Listed> list(String url, Path trusted) throws StorageFailure {
+    var variables =
+        Map.of(
+            "AWS_ENDPOINT_URL",
+            url,
+            "AWS_CA_BUNDLE",
+            trusted.resolve("authority.pem").toString(),
+            "AWS_ACCESS_KEY_ID",
+            "id",
+            "AWS_SECRET_ACCESS_KEY",
+            "secret");
+    try (var store =
+        S3Store.open(
+            BucketUrl.parse("s3://backups"),
+            name -> Optional.ofNullable(variables.get(name)),
+            InstantSource.system())) {
+      return store.list("");
+    }
+  }
+}
