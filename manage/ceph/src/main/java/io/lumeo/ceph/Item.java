@@ -1,5 +1,7 @@
 package io.lumeo.ceph;
 
+import io.lumeo.storage.RbdAddress;
+import java.util.SortedMap;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
@@ -42,6 +44,14 @@ record Item(Namespace namespace, Image image, Image.@Nullable Snapshot snapshot,
   /// The name of the image in such a path.
   static String imageIn(String path) {
     return path.split("@", 2)[0];
+  }
+
+  /// What QEMU calls it, if it is addressable.
+  ///
+  /// @param identity the options by which QEMU finds the cluster and its key
+  String address(SortedMap<String, String> identity) {
+    var name = snapshot == null ? null : snapshot.name();
+    return new RbdAddress(namespace.spec(image.name()), name, identity).toString();
   }
 
   /// Its whole name, for Ceph's programs.

@@ -1,5 +1,6 @@
 package io.lumeo.ceph;
 
+import java.util.SortedMap;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
@@ -138,13 +139,14 @@ record Look(
             .forEach(item -> uuids.put(listing.namespace().spec(item.path()), item.uuid())));
     var pools = pools();
     var sharing = sharing(pools);
+    var identity = client.settings().identity();
     return new Inventory(
         system,
         takenAt,
         pools.stream().map(pool -> pool(pool, sharing, client)).toList(),
         listings.stream()
             .flatMap(listing -> listing.volumes().stream())
-            .map(item -> volume(item, uuids))
+            .map(item -> volume(item, uuids, identity))
             .toList(),
         List.of(),
         Stream.concat(warnings.stream(), listings.stream().flatMap(it -> it.warnings().stream()))
@@ -206,9 +208,9 @@ record Look(
   }
 
   /// @param uuids by specs
-  private Volume volume(Item item, Map<String, String> uuids) {
+  /// @param identity the options by which a client finds the cluster and its key
+  private Volume volume(Item item, Map<String, String> uuids, SortedMap<String, String> identity) {
     var namespace = item.namespace();
-    var spec = namespace.spec(item.path());
     var mapping = Mapping.of(item, mappings).orElse(null);
     var tags = item.tags();
     var from = item.isSnapshot() ? namespace.spec(item.image().name()) : item.image().parent();
@@ -237,7 +239,7 @@ record Look(
         capabilities(item),
         Layout.PLAIN,
         new Volume.Attributes(
-            OwnTags.isInTrash(tags) ? null : "rbd:" + spec,
+            OwnTags.isInTrash(tags) || !item.isAddressable() ? null : item.address(identity),
             null,
             null,
             item.isSnapshot() ? null : written(item).orElse(null),

@@ -23,11 +23,6 @@ record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
   Inspection lookInto(String inspection, Item clone, InspectionRequest request, Progress progress)
       throws StorageFailure {
     var socket = folder(inspection) + "/nbd";
-    var image = new StringBuilder("rbd:" + clone.spec().replace("\\", "\\\\").replace(":", "\\:"));
-    client
-        .settings()
-        .identity()
-        .forEach((option, value) -> image.append(':').append(option).append('=').append(value));
     client.expectSuccess(Command.of("mkdir", "--mode=700", folder(inspection)));
     try {
       var serve =
@@ -38,7 +33,7 @@ record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
               "--shared=8",
               "--format=raw",
               "--socket=" + socket,
-              image.toString());
+              clone.address(client.settings().identity()));
       var result = client.run(serve);
       if (!result.succeeded()) {
         throw new CommandFailed(

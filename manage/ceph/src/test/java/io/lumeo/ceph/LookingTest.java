@@ -58,6 +58,15 @@ class LookingTest {
     assertThat(driver.isThatOfThisHost(Map.of("client", "mon1"))).isFalse();
   }
 
+  @Test
+  void anAddressTellsQemuHowToFindTheCluster() throws StorageFailure {
+    ceph.rbd("create", "rbd/a:b", "--size", "8M");
+    var options = Map.of("conf", "/etc/big.conf", "user", "vm");
+    assertThat(Client.of(host, options, state, InstantSource.system()).system().inventory().volumes())
+        .extracting(volume -> volume.attributes().address())
+        .containsExactly("rbd:rbd/a\\:b:conf=/etc/big.conf:id=vm");
+  }
+
   private int processesOfALook() throws StorageFailure {
     host.ran.clear();
     ceph.symptoms();

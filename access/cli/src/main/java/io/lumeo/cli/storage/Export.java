@@ -1,5 +1,6 @@
 package io.lumeo.cli.storage;
 
+import io.lumeo.storage.RbdAddress;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
@@ -10,9 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/// A volume's export: its URI and the forms that qemu and libvirt take.
+/// A volume's export: its address and the forms that qemu and libvirt take.
 ///
-/// @param address a URI or the path of a block device
+/// @param address a URI, an [RbdAddress], or the path of a block device
 /// @param qemu the value of `-drive`
 /// @param libvirt a `disk` element
 
@@ -35,6 +36,11 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
                 .pool(volume.pool())
                 .filter(pool -> pool.capabilities().contains(Capability.NODES))
                 .isPresent();
+    return of(address, volume.readOnly(), failsOver);
+  }
+
+  /// @param failsOver whether another server takes the address over when its own fails
+  static Export of(String address, boolean readOnly, boolean failsOver) {
     var drive =
         "file=%s,%sformat=raw,if=virtio,"
             .formatted(
@@ -42,9 +48,9 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
                 failsOver ? "file.reconnect-delay=" + RECONNECT_SECONDS + "," : "");
     return new Export(
         address,
-        volume.readOnly(),
-        drive + (volume.readOnly() ? "readonly=on" : "discard=unmap"),
-        disk(address, volume.readOnly(), failsOver));
+        readOnly,
+        drive + (readOnly ? "readonly=on" : "discard=unmap"),
+        disk(address, readOnly, failsOver));
   }
 
   List<String> lines() {
@@ -78,9 +84,30 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
             isDevice ? "block" : "network",
             (isDevice
                     ? "<source dev='%s'/>".formatted(xml(address))
-                    : source(URI.create(address), failsOver))
+                    : RbdAddress.parse(address).map(Export::source).orElseGet(() -> source(URI.create(address), failsOver)))
                 .indent(2),
             readOnly ? "  <readonly/>\n" : "");
+  }
+
+  /// libvirt reads no keyring: it keeps the key as a secret, here under the name in Ceph's manual.
+  private static String source(RbdAddress address) {
+    var inner = new StringBuilder();
+    var snapshot = address.snapshot();
+    if (snapshot != null) {
+      inner.append("<snapshot name='%s'/>\n".formatted(xml(snapshot)));
+    }
+    var options = address.options();
+    var conf = options.get("conf");
+    if (conf != null) {
+      inner.append("<config file='%s'/>\n".formatted(xml(conf)));
+    }
+    if (options.containsKey("id") || options.containsKey("keyring")) {
+      inner.append(
+          "<auth username='%s'>\n  <secret type='ceph' usage='client.%1$s secret'/>\n</auth>\n"
+              .formatted(xml(options.getOrDefault("id", "admin"))));
+    }
+    return "<source protocol='rbd' name='%s'>\n%s</source>"
+        .formatted(xml(address.image()), inner.toString().indent(2));
   }
 
   private static String source(URI uri, boolean failsOver) {
