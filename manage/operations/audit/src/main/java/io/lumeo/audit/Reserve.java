@@ -1,5 +1,6 @@
 package io.lumeo.audit;
 
+import io.lumeo.storage.Words;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import java.io.IOException;
@@ -57,8 +58,8 @@ public final class Reserve {
         .filter(Reserve::isFull)
         .findFirst()
         .map(folder ->
-            "the disk that holds %s is full (%d KiB are free, the state and the audit record need %d)"
-                .formatted(folder, availableBytes(folder) >> 10, LOW_WATER_BYTES >> 10));
+            "the disk that holds %s is full (%s are free, the state and the audit record need %s)"
+                .formatted(folder, Words.bytes(availableBytes(folder)), Words.bytes(LOW_WATER_BYTES)));
   }
 
   /// Sets aside what is missing, as far as that leaves the disk well above its low-water mark.

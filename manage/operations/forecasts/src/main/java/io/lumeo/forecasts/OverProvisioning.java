@@ -1,5 +1,6 @@
 package io.lumeo.forecasts;
 
+import io.lumeo.storage.Words;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
@@ -74,10 +75,10 @@ public record OverProvisioning(
           false,
           String.format(
               Locale.ROOT,
-              "the pool's volumes could grow to %.2f times the %.1f GiB that it can have, and %.2f"
+              "the pool's volumes could grow to %.2f times the %s that it can have, and %.2f"
                   + " is the limit; extend it, or remove volumes",
               after,
-              gib((double) reachableBytes),
+              Words.bytes(reachableBytes),
               limit));
     }
     var leastFree = Math.max(leastFreeShare * sizeBytes, dayGrowthBytes);
@@ -86,17 +87,13 @@ public record OverProvisioning(
           false,
           String.format(
               Locale.ROOT,
-              "only %.1f GiB are free in the pool, and %.1f must be: %.0f %% of it, or what a day"
+              "only %s are free in the pool, and %s must be: %.0f %% of it, or what a day"
                   + " may take; extend it, or free space",
-              gib((double) freeBytes),
-              gib(leastFree),
+              Words.bytes(freeBytes),
+              Words.bytes((long) leastFree),
               leastFreeShare * 100));
     }
     return Admission.YES;
-  }
-
-  private static double gib(double bytes) {
-    return bytes / (1L << 30);
   }
 
   /// The ratios and what they mean, in one sentence.
