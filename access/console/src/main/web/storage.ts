@@ -64,6 +64,11 @@ export function addressOf(system: Pick<System, 'name' | 'where'>, volume: Pick<V
   return quoted(`${isFolder(system) ? system.where : system.name}:${pool}${name}`);
 }
 
+/** A command line with such an address, which runs in any shell on the server. */
+export function commandOn(system: Pick<System, 'where' | 'commandOptions'>, line: string): string {
+  return isFolder(system) ? line : [line, ...system.commandOptions.map(quoted)].join(' ');
+}
+
 export function isFolder({ where }: Pick<System, 'where'>): boolean {
   return where.startsWith('/');
 }

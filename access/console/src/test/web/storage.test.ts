@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { addressOf, levelOf } from '../../main/web/storage.ts';
+import { addressOf, commandOn, levelOf } from '../../main/web/storage.ts';
 
 vi.mock('../../main/web/router.tsx', () => ({})); // it needs a window
 
@@ -7,6 +7,12 @@ test('an address can be pasted into any shell on the server', () => {
   const monday = { name: 'monday', path: 'vg0/monday', origin: 'home', isSnapshot: true };
   expect(addressOf({ name: 'db1', where: 'root@db1' }, monday)).toBe('db1:vg0/home@monday');
   expect(addressOf({ name: 'local', where: '/srv/my pool' }, { ...monday, isSnapshot: false })).toBe("'/srv/my pool:vg0/monday'");
+});
+
+test('a command names the configuration that gives a system its name', () => {
+  const commandOptions = ['--config', '/srv/my lumeo.yaml'];
+  expect(commandOn({ where: 'lumeofs', commandOptions }, 'lumeo ls east:')).toBe("lumeo ls east: --config '/srv/my lumeo.yaml'");
+  expect(commandOn({ where: '/srv/pool', commandOptions }, 'lumeo ls /srv/pool:')).toBe('lumeo ls /srv/pool:');
 });
 
 test('a bar changes its colour at the thresholds of the alerts', () => {

@@ -115,6 +115,8 @@ export interface System {
   name: string;
   /** Its folder, its ssh host, or `this machine`. */
   where: string;
+  /** What a command on the server needs to know it by its name. */
+  commandOptions: string[];
   /** This server has its pool open, and so knows its exports and its allocation map. */
   served: boolean;
   /** Those of its pools. */

@@ -12,7 +12,7 @@ import { Command, Fact, Facts, State, Time } from '../parts/small.tsx';
 import { changed, work } from '../parts/work.tsx';
 import { Link, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
-import { addressOf, useStorage, useSystem } from '../storage.ts';
+import { addressOf, commandOn, useStorage, useSystem } from '../storage.ts';
 import { useWords } from '../words/index.ts';
 
 /** Moves a volume to another pool while it is in use. All of it is on the volume's page. */
@@ -55,7 +55,7 @@ function Start({ volume, onClose }: Of & Closing) {
       <Choice label={t.recovery.target} value={chosen} onChange={setChosen} of={pools.map((each) => [each.uuid, `${each.system}:${each.path}`])} />
       <TextField label={t.migration.name} value={name} onChange={setName} />
       <p className="hint">{t.recovery.otherTargets}</p>
-      {system && <Command text={`lumeo migration start ${addressOf(system, volume)} ./elsewhere`} />}
+      {system && <Command text={commandOn(system, `lumeo migration start ${addressOf(system, volume)} ./elsewhere`)} />}
     </Dialog>
   );
 }

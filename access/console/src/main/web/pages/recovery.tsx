@@ -7,7 +7,7 @@ import { Section } from '../parts/page.tsx';
 import { Planned } from '../parts/planned.tsx';
 import { Command, Fact, Facts } from '../parts/small.tsx';
 import type { Located } from '../storage.ts';
-import { addressOf, pathOf, quoted, useStorage } from '../storage.ts';
+import { addressOf, commandOn, pathOf, quoted, useStorage } from '../storage.ts';
 import { useWords } from '../words/index.ts';
 import { useSnapshotChoice } from './changes.tsx';
 
@@ -17,7 +17,10 @@ interface RecoveryProps {
   snapshots: Located<Volume>[];
 }
 
-const restoreCommand = (address: string, path: string): string => `lumeo snapshot restore ${address} --file ${quoted(path || 'PATH')} --to ./restored`;
+const restoreCommand = (system: System, snapshot: Volume, path: string): string =>
+  commandOn(system, `lumeo snapshot restore ${addressOf(system, snapshot)} --file ${quoted(path || 'PATH')} --to ./restored`);
+
+const copyCommand = (system: System, snapshot: Volume): string => commandOn(system, `lumeo snapshot copy ${addressOf(system, snapshot)} ./backup`);
 
 /** Gets a file back or copies a snapshot. The commands reach what the server must not: any folder, disk or ssh host. */
 export function Recovery(props: RecoveryProps) {
@@ -26,7 +29,6 @@ export function Recovery(props: RecoveryProps) {
   if (!newest) {
     return null;
   }
-  const address = addressOf(props.system, newest);
   const actions = (
     <>
       <Opener label={t.recovery.getFile} needs="administrator" dialog={(onClose) => <GetFile {...props} onClose={onClose} />} />
@@ -37,10 +39,10 @@ export function Recovery(props: RecoveryProps) {
     <Section title={t.recovery.title} about={t.recovery.about(newest.name)} actions={actions}>
       <Facts>
         <Fact name={t.recovery.restoreCommand}>
-          <Command text={restoreCommand(address, '')} />
+          <Command text={restoreCommand(props.system, newest, '')} />
         </Fact>
         <Fact name={t.recovery.copyCommand}>
-          <Command text={`lumeo snapshot copy ${address} ./backup`} />
+          <Command text={copyCommand(props.system, newest)} />
         </Fact>
       </Facts>
     </Section>
@@ -58,7 +60,7 @@ function GetFile({ system, snapshots, onClose }: RecoveryProps & Closing) {
       {field}
       <TextField label={t.recovery.path} hint={t.recovery.pathHint} value={path} onChange={setPath} />
       <p className="hint">{t.recovery.downloadLimits}</p>
-      {snapshot && <Command text={restoreCommand(addressOf(system, snapshot), path)} />}
+      {snapshot && <Command text={restoreCommand(system, snapshot, path)} />}
     </Dialog>
   );
 }
@@ -81,7 +83,7 @@ function Copy({ system, snapshots, onClose }: RecoveryProps & Closing) {
       {field}
       <Choice label={t.recovery.target} value={chosen} onChange={setChosen} of={pools.map((each) => [each.uuid, `${each.system}:${each.path}`])} />
       <p className="hint">{t.recovery.otherTargets}</p>
-      {snapshot && <Command text={`lumeo snapshot copy ${addressOf(system, snapshot)} ./backup`} />}
+      {snapshot && <Command text={copyCommand(system, snapshot)} />}
     </Planned>
   );
 }

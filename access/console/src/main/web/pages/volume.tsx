@@ -13,7 +13,7 @@ import { Empty, Loaded, Page, Section } from '../parts/page.tsx';
 import { Bar, Command, Fact, Facts, Filled, Status, Tags, Time } from '../parts/small.tsx';
 import { Link, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
-import { addressOf, at, find, isFolder, pageOf, quoted, useStorage, useSystem } from '../storage.ts';
+import { addressOf, at, commandOn, find, isFolder, pageOf, quoted, useStorage, useSystem } from '../storage.ts';
 import { useWords } from '../words/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { Clone, Delete, GrowVolume, Rename, RollBack, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot } from './changes.tsx';
@@ -179,7 +179,7 @@ function Access({ volume, system }: Of & { system: System }) {
     <Section title={t.volumes.access}>
       <Facts>
         <Fact name={t.volumes.forMachine}>
-          <Command text={endpoint ?? `lumeo volume export ${address}`} />
+          <Command text={endpoint ?? commandOn(system, `lumeo volume export ${address}`)} />
         </Fact>
         {endpoint && (
           <Fact name="QEMU">

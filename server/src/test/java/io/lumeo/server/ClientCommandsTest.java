@@ -114,7 +114,7 @@ class ClientCommandsTest {
     for (var verb : List.of("download", "verify", "delete")) {
       for (var name : List.of(" reports", " reports/")) {
         assertThat(cluster.refused(ExitCode.USAGE, "client " + verb + name))
-            .containsPattern("it is a folder; .* reports/");
+            .containsPattern("it is a folder; .* reports/ --dir /");
       }
     }
     assertThat(cluster.refused(ExitCode.USAGE, "client download reports/two DIR/missing/"))

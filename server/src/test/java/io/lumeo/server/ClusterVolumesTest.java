@@ -1,5 +1,7 @@
 package io.lumeo.server;
 
+import java.util.Optional;
+import java.time.Duration;
 import static io.lumeo.server.ClusterFixture.BLOCK;
 import static io.lumeo.server.ClusterFixture.EXTENT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -80,6 +82,23 @@ class ClusterVolumesTest {
         .startsWith("nbd+unix:///db?socket=" + cluster.nodes().layout().folder().nbdSocket())
         .contains("file.reconnect-delay=600", "<reconnect delay='600'/>");
     assertThat(cluster.lumeo("pool show")).contains("replicas=1|2|3", "prefer-local=NAME");
+  }
+
+  @Test
+  void theDoctorsCommandsRunOutsideTheClustersFolder() throws Exception {
+    cluster.lumeo("volume create old 8M");
+    cluster.apply(new Change.Trash(cluster.volume("old").uuid(), Duration.ZERO));
+
+    var purge =
+        await()
+            .until(
+                () -> cluster.run("doctor").output().lines().map(String::strip).filter(line -> line.startsWith("lumeo trash purge ")).findFirst(),
+                Optional::isPresent)
+            .orElseThrow();
+
+    var pasted = LumeoInProcess.run(purge.substring("lumeo ".length()) + " --yes", folder);
+    assertThat(pasted.exitCode()).as("%s: %s", purge, pasted.output()).isZero();
+    assertThat(cluster.system().inventory().volumes()).isEmpty();
   }
 
   @Test

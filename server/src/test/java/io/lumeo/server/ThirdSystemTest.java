@@ -433,6 +433,12 @@ class ThirdSystemTest {
     assertThat(awaitAlert().get("next"))
         .asInstanceOf(LIST)
         .contains("Screw another board to upper.");
+
+    // Pasted where nothing else names the configuration.
+    var doctor = match("lumeo (doctor [^#]*) #", awaitAlert().get("next") + "");
+    assertThat(LumeoInProcess.run(doctor, folder).output()).contains("Screw another board");
+    assertThat(api.ask("GET", RACK, "").get("commandOptions"))
+        .isEqualTo(List.of("--config", folder.resolve("lumeo.yaml").toString()));
   }
 
   // --- commands

@@ -111,6 +111,11 @@ public class SystemOptions extends HostOptions {
   ///
   /// @param system that was named in place of `--host`, or empty
   public List<String> hostWords(String system) {
+    return hostWords(system, configuration);
+  }
+
+  /// The same with another configuration, or with none.
+  public List<String> hostWords(String system, @Nullable Path file) {
     var words = new ArrayList<String>();
     var name = system.isEmpty() ? host : system;
     if (name != null) {
@@ -119,8 +124,8 @@ public class SystemOptions extends HostOptions {
     if (sudo) {
       words.add("--sudo");
     }
-    if (configuration != null) {
-      words.addAll(List.of("--config", configuration.toString()));
+    if (file != null) {
+      words.addAll(List.of("--config", file.toString()));
     }
     if (state != null) {
       words.addAll(List.of("--state", state.toString()));

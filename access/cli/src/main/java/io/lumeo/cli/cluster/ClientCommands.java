@@ -98,7 +98,7 @@ public final class ClientCommands {
             "upload " + source,
             files -> {
               var path = FileNames.target(files, source, target);
-              var precondition = new FileChanges(files, console, yes).mayReplace(path);
+              var precondition = new FileChanges(files, console, options, yes).mayReplace(path);
               try (var transfer = transfer(options, files)) {
                 return resumable
                     ? transfer.uploadInParts(source, path, given, precondition)
@@ -139,8 +139,7 @@ public final class ClientCommands {
                   name,
                   Scope.CURRENT,
                   it ->
-                      "name one of its files, or copy all from a mount: lumeo client mount DIR "
-                          + it);
+                      "name one of its files, or copy all from a mount: " + options.command("client", "mount", "DIR", it));
               var found = FileNames.file(files, name);
               if (piped) {
                 files.read(found, 0, found.sizeBytes()).transferTo(console.bytes());
@@ -246,8 +245,7 @@ public final class ClientCommands {
                   name,
                   Scope.CURRENT,
                   it ->
-                      "'lumeo cluster scrub' checks all disks, or name one of its files: lumeo client list -r "
-                          + it);
+                      "'lumeo cluster scrub' checks all disks, or name one of its files: " + options.command("client", "list", "-r", it));
               var file = FileNames.file(files, name);
               try (var bar = bar(options)) {
                 var flaws = files.verify(file, done -> bar.report(name, done, file.sizeBytes()));
@@ -367,7 +365,7 @@ public final class ClientCommands {
                 what,
                 files -> {
                   try (var bar = bar(options)) {
-                    var agreed = preparation.of(new FileChanges(files, console, yes), bar);
+                    var agreed = preparation.of(new FileChanges(files, console, options, yes), bar);
                     return cluster.change(verb, "files", what, () -> make(what, agreed));
                   }
                 });

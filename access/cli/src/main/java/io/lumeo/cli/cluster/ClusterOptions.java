@@ -1,5 +1,10 @@
 package io.lumeo.cli.cluster;
 
+import java.util.stream.Collectors;
+import java.util.List;
+import java.util.ArrayList;
+import io.lumeo.storage.Words;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.HostOptions;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -12,4 +17,17 @@ class ClusterOptions extends HostOptions {
       paramLabel = "DIR",
       description = "An administrator's folder, for a cluster that no configuration names.")
   @Nullable Path credentials;
+
+  /// A command line for people to paste, with the options by which this one has found the cluster.
+  ///
+  /// @param words after `lumeo`, not quoted
+  String command(String... words) {
+    var all = new ArrayList<>(List.of(words));
+    all.addAll(new SystemOptions(this).hostWords(""));
+    directory().ifPresent(folder -> all.addAll(List.of("--dir", folder.toString())));
+    if (credentials != null) {
+      all.addAll(List.of("--credentials", credentials.toString()));
+    }
+    return all.stream().map(Words::quoted).collect(Collectors.joining(" ", "lumeo ", ""));
+  }
 }

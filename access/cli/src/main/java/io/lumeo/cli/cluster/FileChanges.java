@@ -19,7 +19,7 @@ import java.util.Optional;
 /// The changes of `lumeo client`. Each first asks, if it would lose something.
 ///
 /// @param yes whether that was agreed to beforehand
-record FileChanges(FileStore files, Console console, boolean yes) {
+record FileChanges(FileStore files, Console console, ClusterOptions options, boolean yes) {
   /// A change that needs no further question.
   interface Agreed {
     Outcome make() throws IOException;
@@ -59,7 +59,7 @@ record FileChanges(FileStore files, Console console, boolean yes) {
         files,
         name,
         scope,
-        it -> "to delete all files in it: lumeo client delete -r " + (now ? "--now " : "") + it);
+        it -> "to delete all files in it: " + (now ? options.command("client", "delete", "-r", "--now", it) : options.command("client", "delete", "-r", it)));
     var file = now ? FileNames.version(files, name) : FileNames.file(files, name);
     if (now || !file.latest()) {
       return purge(file, FileNames.isId(name) ? List.of(file) : versions(file.path()));
@@ -108,7 +108,7 @@ record FileChanges(FileStore files, Console console, boolean yes) {
         files,
         name,
         Scope.TRASH,
-        it -> "to restore all its files from the trash: lumeo client restore -r " + it);
+        it -> "to restore all its files from the trash: " + options.command("client", "restore", "-r", it));
     var named = FileNames.version(files, name);
     if (named.deleteMarker() || named.latest()) {
       return () -> restored(files.restore(named.path()));

@@ -68,7 +68,7 @@ final class FileNames {
         throw new ClusterException(
             Code.INVALID,
             "it is a folder; "
-                + remedy.apply(Words.quoted(folder.get().isEmpty() ? "/" : folder.get())));
+                + remedy.apply(folder.get().isEmpty() ? "/" : folder.get()));
       }
     }
   }

@@ -43,8 +43,8 @@ record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) 
             !status.stale() && Objects.equals(seen.remainingExtents(), 0)
                 ? Optional.empty()
                 : Optional.of("%s has %d extents left".formatted(node, seen.remainingExtents())),
-        "%s holds nothing any more; stop it, then run: lumeo cluster remove %s"
-            .formatted(node, node));
+        "%s holds nothing any more; stop it, then run: %s"
+            .formatted(node, options.command("cluster", "remove", node)));
   }
 
   void resume(String node) throws StorageFailure, IOException {

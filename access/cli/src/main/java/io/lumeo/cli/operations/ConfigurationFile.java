@@ -112,7 +112,8 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// @throws StorageException.InvalidArgument if it has mistakes, with the first of them
   public Configuration read() throws IOException {
     return switch (new ConfigurationReader().read(sources())) {
-      case ReadResult.Valid(var configuration) -> configuration;
+      case ReadResult.Valid(var configuration) ->
+          isUnwritten ? configuration : configuration.readFrom(path);
       case ReadResult.Refused(var mistakes) ->
           throw new StorageException.InvalidArgument(
               "%s; 'lumeo config check --config %s' shows all of %d"

@@ -152,7 +152,7 @@ final class DoctorCommand implements Callable<Integer> {
     var located = target.configured();
     var host = located.setup();
     var configuration = located.configuration();
-    var words = options.hostWords(target.prefix());
+    var words = target.commandOptions(options);
     var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, words));
     var inventory = diagnosis.inventory();
     var rules = configuration.map(OnDemandMonitoring::rules).orElse(Rules.defaults());

@@ -169,7 +169,7 @@ final class ForecastCommand implements Callable<Integer> {
 
   private SystemForecast forecast(
       LocatedSystem system, PollResult.Seen look, Optional<Configuration> configuration)
-      throws IOException {
+      throws StorageFailure, IOException {
     var database = Optional.<Database>empty();
     if (configuration.isPresent()) {
       var state = configuration.get().state();
@@ -183,7 +183,7 @@ final class ForecastCommand implements Callable<Integer> {
         look,
         configuration,
         database,
-        options.hostWords(system.prefix()),
+        system.commandOptions(options),
         session.now());
   }
 

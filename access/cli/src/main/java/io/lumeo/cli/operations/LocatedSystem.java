@@ -1,5 +1,6 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
@@ -87,7 +88,20 @@ public record LocatedSystem(
     return loader.load();
   }
 
-  /// The same as [its installation][ConfiguredHosts#installation] sees it.
+  /// The options by which another command finds it, also outside the folder whose configuration
+  /// names it.
+  ///
+  /// @param given those that it was located with
+  List<String> commandOptions(SystemOptions given) throws StorageFailure, IOException {
+    var named = ConfigurationFile.of(given.configuration(), environment).path();
+    var other =
+        known.flatMap(Configuration::file).filter(it -> !it.equals(named.toAbsolutePath().normalize()));
+    return other.isPresent()
+        ? given.hostWords(configured().setup().name(), other.get())
+        : given.hostWords(prefix);
+  }
+
+  /// The configured system as [its installation][ConfiguredHosts#installation] sees it.
   Configured open() throws StorageFailure, IOException {
     var system = configured();
     if (system.configuration().isEmpty()) {

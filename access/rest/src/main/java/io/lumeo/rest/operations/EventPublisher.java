@@ -81,7 +81,7 @@ public final class EventPublisher implements Monitoring {
       publishVolumes(seen.inventory(), statuses);
     }
     var settings = look.host().settings();
-    var member = new Member(settings, Optional.of(look), look::host, true);
+    var member = new Member(settings, Optional.of(look), look::host, true, watch.commandOptions());
     events.publish(Events.Type.SYSTEM, SystemView.of(member, statuses, isServed.test(settings)));
   }
 

@@ -17,11 +17,13 @@ import java.util.stream.Collectors;
 /// @param look its latest poll, if there was one
 /// @param opening gives its driver, and asks the system nothing
 /// @param isPolled whether an agent looks after it
+/// @param commandOptions by which a command finds the configuration that names it
 record Member(
     HostSettings settings,
     Optional<PollResult> look,
     Supplier<HostSetup> opening,
-    boolean isPolled) {
+    boolean isPolled,
+    List<String> commandOptions) {
 
   /// @throws StorageException.NotFound if there is none of that name
   static Member named(String name, List<Member> members) throws StorageException {

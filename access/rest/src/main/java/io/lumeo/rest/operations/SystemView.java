@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param kind as the configuration has it, for display: `lvm`, `pool`
 /// @param where its folder, or how `ssh` calls it; `this machine` for its own volume groups
+/// @param commandOptions the words that a command on the server needs to know it by its name
 /// @param status that of its worst alert; at least a warning while it does not answer
 /// @param served whether it is the pool that this server serves, which has exports and details
 /// @param problem why it could not be looked at, or that its answer may be old; or null
@@ -25,6 +26,7 @@ public record SystemView(
     String name,
     String kind,
     String where,
+    List<String> commandOptions,
     boolean served,
     State state,
     Status status,
@@ -58,6 +60,7 @@ public record SystemView(
         member.name(),
         member.settings().location().kind(),
         member.settings().location().where(),
+        member.commandOptions(),
         served,
         state(member),
         statuses.of(member.name()).or(state(member) == State.FAILING ? Status.WARNING : Status.OK),

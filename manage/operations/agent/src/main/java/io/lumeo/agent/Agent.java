@@ -164,7 +164,7 @@ public final class Agent implements AutoCloseable {
     var reader = new ConfigurationReader();
     var configuration =
         switch (reader.read(folder.read())) {
-          case ReadResult.Valid(var valid) -> valid;
+          case ReadResult.Valid(var valid) -> valid.readFrom(file);
           case ReadResult.Refused(var mistakes) -> throw new AgentRefused(lines(mistakes));
         };
     reserveOf(configuration).release();

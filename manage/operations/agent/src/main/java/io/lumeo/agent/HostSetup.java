@@ -1,5 +1,7 @@
 package io.lumeo.agent;
 
+import java.util.ArrayList;
+import io.lumeo.configuration.Configuration;
 import io.lumeo.commands.Commands;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.Advisor;
@@ -34,6 +36,13 @@ public record HostSetup(
   /// The host's configured name.
   public String name() {
     return settings.name();
+  }
+
+  /// Recommends commands that find this host of a configuration from any shell.
+  public Advisor advisor(Inventory inventory, Configuration configuration) {
+    var options = new ArrayList<>(List.of("--host", name()));
+    options.addAll(configuration.commandOptions());
+    return advisor(inventory, options);
   }
 
   /// Recommends changes by the system's last inventory.

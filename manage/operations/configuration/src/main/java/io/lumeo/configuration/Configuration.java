@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 /// @param state the folder of the state file, locks, reports and backups of group metadata
 /// @param database what is used instead of the state file
 /// @param growth the rules; the first that matches an object applies
+/// @param file the main file, absolute; empty if it was not read from one
 public record Configuration(
     Path state,
     Optional<DatabaseSettings> database,
@@ -35,7 +36,11 @@ public record Configuration(
     List<Channel> channels,
     List<ReportSettings> reports,
     MetricsSettings metrics,
-    ServerSettings server) {
+    ServerSettings server,
+    Optional<Path> file) {
+  /// The main file where none is named.
+  public static final Path USUAL_FILE = Path.of("/etc/lumeo/lumeo.yaml");
+
   static final Section<Configuration> SECTION =
       Section.of(Configuration.class, "configuration", "What lumeo's agent and server are told")
           .defaulting(
@@ -92,7 +97,21 @@ public record Configuration(
               "what 'lumeo serve' serves, and where")
           .computed("database", DatabaseSettings::of)
           .computed("policies", Configuration::policiesOf)
+          .computed("file", _ -> Optional.empty())
           .checked(DatabaseSettings::check);
+
+  /// The same, as read from this main file.
+  public Configuration readFrom(Path main) {
+    return Records.with(this, "file", Optional.of(main.toAbsolutePath().normalize()));
+  }
+
+  /// The options by which a command that is pasted into any shell finds this configuration. Without
+  /// them the name of one of its systems would mean an ssh host, or this machine's LVM.
+  public List<String> commandOptions() {
+    return file.filter(main -> !main.equals(USUAL_FILE))
+        .map(main -> List.of("--config", main.toString()))
+        .orElse(List.of());
+  }
 
   /// The defaults, without hosts, for a system that no file covers.
   ///
@@ -150,7 +169,7 @@ public record Configuration(
   ///
   /// @param secrets reads the password of that, whenever it is needed
   public StateLocation statePlace(Secrets secrets) {
-    var file = state.resolve("state.db");
+    var sqlite = state.resolve("state.db");
     return database
         .<StateLocation>map(named ->
             new PostgresDatabase(
@@ -159,8 +178,8 @@ public record Configuration(
                     named.password().isPresent()
                         ? Optional.of(secrets.read(named.password().get()).reveal())
                         : Optional.empty(),
-                file))
-        .orElseGet(() -> new SqliteFile(file));
+                sqlite))
+        .orElseGet(() -> new SqliteFile(sqlite));
   }
 
   /// Each policy carries the limits that hold for all pools.

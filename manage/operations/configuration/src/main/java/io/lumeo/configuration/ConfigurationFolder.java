@@ -29,6 +29,11 @@ public final class ConfigurationFolder {
     this.main = main.toAbsolutePath();
   }
 
+  /// The main file, absolute.
+  Path main() {
+    return main;
+  }
+
   /// What messages call the main file.
   String mainName() {
     return String.valueOf(main.getFileName());

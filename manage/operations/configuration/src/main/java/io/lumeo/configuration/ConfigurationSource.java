@@ -84,7 +84,8 @@ public final class ConfigurationSource {
   private Change apply(List<SourceText> sources, String author, String reason) throws IOException {
     return switch (reader.read(sources)) {
       case ReadResult.Refused(var mistakes) -> new Change.Refused(mistakes);
-      case ReadResult.Valid(var configuration) -> {
+      case ReadResult.Valid(var valid) -> {
+        var configuration = valid.readFrom(folder.main());
         var version = record(sources, author, reason);
         current.set(Optional.of(configuration));
         yield new Change.Applied(version, configuration);

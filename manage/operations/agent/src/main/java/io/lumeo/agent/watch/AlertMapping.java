@@ -29,23 +29,12 @@ final class AlertMapping {
   ///
   /// @param inventories of the hosts that are known: single volumes may have limits of their own
   static AlertSettings settings(Configuration configuration, List<Inventory> inventories) {
-    var options = commandOptions(configuration);
+    var options = configuration.commandOptions();
     var rules =
         configuration.alerts().rules().stream()
             .map(rule -> withLimits(rule, configuration, inventories).withCommandOptions(options))
             .toList();
     return configuration.alerts().withRules(rules);
-  }
-
-  /// The options by which a pasted command finds this configuration. That of `lumeo up` lies in the
-  /// pool's folder beside its state; without it, `--host local` would mean this machine's LVM.
-  static List<String> commandOptions(Configuration configuration) {
-    return configuration.hosts().stream()
-        .flatMap(host -> host.location().directory().stream())
-        .filter(folder -> configuration.state().equals(folder.resolve("state")))
-        .findFirst()
-        .map(folder -> List.of("--config", folder.resolve("lumeo.yaml").toString()))
-        .orElse(List.of());
   }
 
   /// The performance limits of a volume.

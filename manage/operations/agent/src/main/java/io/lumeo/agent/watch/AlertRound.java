@@ -120,11 +120,9 @@ final class AlertRound implements PeriodicJob {
         instanceof PollResult.Seen seen)) {
       return Optional.empty();
     }
-    var options = new ArrayList<>(List.of("--host", host));
-    options.addAll(AlertMapping.commandOptions(state.configuration().get()));
     return Optional.of(
         seen.host()
-            .advisor(seen.inventory().withUsage(seen.usage()), options)
+            .advisor(seen.inventory().withUsage(seen.usage()), state.configuration().get())
             .withSpaces(
                 inputs.forecasts().outlook(host).map(HostForecast::spaces).orElse(Map.of())));
   }

@@ -107,13 +107,13 @@ final class DiagnosisRound implements PeriodicJob {
   }
 
   private List<Observation> diagnose(HostSetup host) throws StorageFailure {
-    var options = List.of("--host", host.name());
-    var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, options));
+    var current = configuration.get();
+    var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, current));
     var inventory = diagnosis.inventory();
     var extended = extended(inventory);
     return Observations.ofSymptoms(
         inventory,
-        Doctor.symptoms(diagnosis, host.advisor(inventory, options)).stream()
+        Doctor.symptoms(diagnosis, host.advisor(inventory, current)).stream()
             .filter(symptom ->
                 !extended.contains(symptom.subject())
                     || !Doctor.isCuredByGrowth(

@@ -240,7 +240,7 @@ public final class Watch implements Monitoring {
 
   /// The options by which a pasted command finds this agent's configuration.
   public List<String> commandOptions() {
-    return AlertMapping.commandOptions(configuration.get());
+    return configuration.get().commandOptions();
   }
 
   /// The status of everything, by the alerts that fire.

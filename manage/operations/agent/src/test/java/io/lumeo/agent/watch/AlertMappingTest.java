@@ -1,5 +1,7 @@
 package io.lumeo.agent.watch;
 
+import io.lumeo.configuration.Configuration;
+import java.nio.file.Path;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.AlertSettings;
@@ -160,13 +162,14 @@ class AlertMappingTest {
   }
 
   @Test
-  void commandsNameTheConfigurationOfAPoolSoThatTheyRunFromAnywhere() {
+  void commandsNameTheirConfigurationSoThatTheyRunFromAnywhere() {
     var own =
         Configured.by(
             """
             state: /srv/my pool/state
             hosts: [{name: local, kind: pool, folder: /srv/my pool}]
-            """);
+            """).readFrom(Path.of("/srv/my pool/./lumeo.yaml"));
+    assertThat(own.readFrom(Configuration.USUAL_FILE).commandOptions()).isEmpty();
     assertThat(AlertMapping.settings(own, List.of()).rules())
         .flatMap(rule -> rule.next())
         .filteredOn(step -> step.startsWith("lumeo "))
