@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} has failed"
           description: "No volume of the pool can be read or written."
-          next_steps: "dmesg | grep -i thin # only looks\nlumeo doctor --host {{ $labels.host }} # only looks\nBefore a repair, copy the metadata: it is small, and a second repair may lose what the first kept."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks\nBefore a repair, copy the metadata: it is small, and a second repair may lose what the first kept."
       - alert: PoolReadOnly
         expr: "lumeo_thin_pool_state{state=\"ro\"} >= 1"
         labels:
@@ -19,7 +19,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is read-only"
           description: "Writes to every volume of the pool fail; most often its metadata is full or could not be written."
-          next_steps: "dmesg | grep -i thin # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
       - alert: PoolOutOfSpace
         expr: "lumeo_thin_pool_state{state=\"out_of_data\"} >= 1"
         labels:
@@ -37,7 +37,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} needs its metadata checked"
           description: "The kernel found an error in the pool's metadata and takes no changes of it until it has been checked; volumes may be read-only now or after the next activation."
-          next_steps: "dmesg | grep -i thin # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
       - alert: TransactionIdMismatch
         expr: "lumeo_trouble{code=\"transaction-id-mismatch\"} >= 1"
         for: 120s
@@ -1170,7 +1170,7 @@ groups:
         annotations:
           summary: "Volume {{ $labels.vg }}/{{ $labels.lv }} on {{ $labels.host }} does {{ $value | humanizePercentage }} fewer operations than usual at this time"
           description: "It is asked for work and gets less done than its baseline: a slow device, a rebuild, or too many snapshots."
-          next_steps: "iostat -x 5 3 # only looks\nlvs -a -o+sync_percent,snap_percent,devices {{ $labels.vg }} # only looks"
+          next_steps: "iostat -x 5 3 # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
       - alert: LatencyHigh
         expr: "lumeo_volume_latency_seconds >= 0.1"
         for: 300s
@@ -1180,7 +1180,7 @@ groups:
         annotations:
           summary: "Operations on volume {{ $labels.vg }}/{{ $labels.lv }} on {{ $labels.host }} take {{ $value | humanizeDuration }}"
           description: "Whatever waits for this volume is slow."
-          next_steps: "iostat -x 5 3 # only looks\ndmesg | tail -n 50 # only looks"
+          next_steps: "iostat -x 5 3 # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
       - alert: PlanUnfinished
         expr: "lumeo_unfinished_plans >= 1"
         for: 900s

@@ -229,7 +229,9 @@ final class ServedPool implements Closeable {
 
   /// Where a volume can be reached over the Unix socket, if there is one.
   Optional<String> socketUri(String volume) {
-    return nbdSocket().map(socket -> encode(socket.toString()).replace("%2F", "/")).map(socket -> "nbd+unix:///%s?socket=%s".formatted(encode(volume), socket));
+    return nbdSocket()
+        .map(socket -> encode(socket.toString()).replace("%2F", "/"))
+        .map(socket -> "nbd+unix:///%s?socket=%s".formatted(encode(volume), socket));
   }
 
   /// Where a volume can be reached over TCP, if it can.

@@ -132,7 +132,10 @@ class ClusterCommandsTest {
         });
     cluster.lumeo("cluster decommission datanode-4 --stop");
     cluster.lumeo("cluster maintenance %s --stop".formatted(spare));
-    assertThat(cluster.lumeo("cluster decommission datanode-4")).contains("holds nothing any more", "cluster remove datanode-4 --dir " + cluster.nodes().folder());
+    assertThat(cluster.lumeo("cluster decommission datanode-4"))
+        .contains(
+            "holds nothing any more",
+            "cluster remove datanode-4 --dir " + cluster.nodes().folder());
 
     assertThat(cluster.refused(ExitCode.USAGE, "cluster remove datanode-4")).contains("--yes");
     cluster.nodes().stop("datanode-4");

@@ -1,7 +1,5 @@
 package io.lumeo.server;
 
-import java.util.Optional;
-import java.time.Duration;
 import static io.lumeo.server.ClusterFixture.BLOCK;
 import static io.lumeo.server.ClusterFixture.EXTENT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -28,9 +26,11 @@ import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -92,11 +92,18 @@ class ClusterVolumesTest {
     var purge =
         await()
             .until(
-                () -> cluster.run("doctor").output().lines().map(String::strip).filter(line -> line.startsWith("lumeo trash purge ")).findFirst(),
+                () ->
+                    cluster
+                        .run("doctor")
+                        .output()
+                        .lines()
+                        .map(String::strip)
+                        .filter(line -> line.startsWith("$ lumeo trash purge "))
+                        .findFirst(),
                 Optional::isPresent)
             .orElseThrow();
 
-    var pasted = LumeoInProcess.run(purge.substring("lumeo ".length()) + " --yes", folder);
+    var pasted = LumeoInProcess.run(purge.substring("$ lumeo ".length()) + " --yes", folder);
     assertThat(pasted.exitCode()).as("%s: %s", purge, pasted.output()).isZero();
     assertThat(cluster.system().inventory().volumes()).isEmpty();
   }

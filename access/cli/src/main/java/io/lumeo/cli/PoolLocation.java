@@ -2,6 +2,7 @@ package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.client.ServedFrom;
+import io.lumeo.storage.Words;
 import io.lumeo.thin.PoolFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,6 +30,8 @@ public class PoolLocation {
 
   @Option(names = "--dir", paramLabel = "DIR", description = DIRECTORY)
   private @Nullable Path directory;
+
+  private boolean isDefault;
 
   @Mixin TwoFiles twoFiles = new TwoFiles();
 
@@ -104,6 +107,7 @@ public class PoolLocation {
   public Path directory() throws IOException {
     if (directory == null) {
       directory = defaultDirectory(variables);
+      isDefault = true;
     }
     return directory;
   }
@@ -118,6 +122,12 @@ public class PoolLocation {
   /// Takes a folder as if it stood behind `--dir`.
   public void takeDirectory(Path folder) {
     directory = folder;
+    isDefault = false;
+  }
+
+  /// What a command for people to paste needs after it to find the same folder.
+  public String directoryOption() {
+    return directory == null || isDefault ? "" : " --dir " + Words.quoted(directory.toString());
   }
 
   /// The folder whose record is told of changes: also when its metadata is named as a file.

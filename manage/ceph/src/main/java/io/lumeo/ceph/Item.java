@@ -1,10 +1,10 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.RbdAddress;
-import java.util.SortedMap;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.RbdAddress;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;

@@ -60,9 +60,10 @@ class LookingTest {
 
   @Test
   void anAddressTellsQemuHowToFindTheCluster() throws StorageFailure {
-    ceph.rbd("create", "rbd/a:b", "--size", "8M");
+    ceph.rbd("create", "rbd/a:b", "--size", "8388608B");
     var options = Map.of("conf", "/etc/big.conf", "user", "vm");
-    assertThat(Client.of(host, options, state, InstantSource.system()).system().inventory().volumes())
+    assertThat(
+            Client.of(host, options, state, InstantSource.system()).system().inventory().volumes())
         .extracting(volume -> volume.attributes().address())
         .containsExactly("rbd:rbd/a\\:b:conf=/etc/big.conf:id=vm");
   }

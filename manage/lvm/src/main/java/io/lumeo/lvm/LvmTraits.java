@@ -23,7 +23,8 @@ public final class LvmTraits {
               "maintain", "lumeo lvm maintain {value} {name}"),
           "Stop all that uses {name}, and start it with a check (\"A pool needs a check\" in the handbook).",
           null,
-          "Attach a blank disk and add it to group {name} (see 'lumeo lvm group extend --help').");
+          "Attach a blank disk and add it to group {name} (see 'lumeo lvm group extend --help').",
+          "dmesg | grep -i -e device-mapper -e error");
 
   private LvmTraits() {}
 

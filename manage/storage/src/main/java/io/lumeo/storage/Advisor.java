@@ -254,6 +254,12 @@ public final class Advisor {
     return command == null ? List.of(how) : List.of(how, look(command));
   }
 
+  /// Where to read why a pool or one of its volumes has failed; nothing if its driver has no log.
+  public List<Advice> log(Pool pool) {
+    var command = pool.traits().remedies().logCommand();
+    return command == null ? List.of() : List.of(look(command));
+  }
+
   /// A command of Lumeo's that only looks, with the options by which it finds the system.
   public Advice look(String command) {
     return Advice.look(withOptions(command, options));

@@ -44,7 +44,8 @@ public record Volume(
 
   /// The optional attributes of a volume; each is null when it has none.
   ///
-  /// @param address where a client reaches it: an NBD URI while it is served, an [RbdAddress], or a device path
+  /// @param address where a client reaches it: an NBD URI while it is served, an [RbdAddress], or a
+  ///   device path
   /// @param quotaBytes the most it may take of its pool
   /// @param externalOrigin the file or device that is read where it has not been written
   /// @param exclusiveBytes what deleting it alone would free, where its system keeps count of that

@@ -17,7 +17,8 @@ public final class SampleTraits {
               "maintain", "lumeo lvm maintain {value} {name}"),
           "Stop all that uses {name}, and start it with a check.",
           null,
-          "Attach a blank disk and add it to group {name}.");
+          "Attach a blank disk and add it to group {name}.",
+          "dmesg");
 
   /// Allocates volumes fully, and holds other pools.
   public static final PoolTraits VOLUME_GROUP =

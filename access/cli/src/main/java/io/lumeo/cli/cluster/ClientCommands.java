@@ -139,7 +139,8 @@ public final class ClientCommands {
                   name,
                   Scope.CURRENT,
                   it ->
-                      "name one of its files, or copy all from a mount: " + options.command("client", "mount", "DIR", it));
+                      "name one of its files, or copy all from a mount: "
+                          + options.command("client", "mount", "DIR", it));
               var found = FileNames.file(files, name);
               if (piped) {
                 files.read(found, 0, found.sizeBytes()).transferTo(console.bytes());
@@ -245,7 +246,8 @@ public final class ClientCommands {
                   name,
                   Scope.CURRENT,
                   it ->
-                      "'lumeo cluster scrub' checks all disks, or name one of its files: " + options.command("client", "list", "-r", it));
+                      "'lumeo cluster scrub' checks all disks, or name one of its files: "
+                          + options.command("client", "list", "-r", it));
               var file = FileNames.file(files, name);
               try (var bar = bar(options)) {
                 var flaws = files.verify(file, done -> bar.report(name, done, file.sizeBytes()));

@@ -1,12 +1,12 @@
 package io.lumeo.cli.cluster;
 
-import java.util.stream.Collectors;
-import java.util.List;
-import java.util.ArrayList;
-import io.lumeo.storage.Words;
-import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.HostOptions;
+import io.lumeo.cli.SystemOptions;
+import io.lumeo.storage.Words;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 

@@ -59,7 +59,11 @@ record FileChanges(FileStore files, Console console, ClusterOptions options, boo
         files,
         name,
         scope,
-        it -> "to delete all files in it: " + (now ? options.command("client", "delete", "-r", "--now", it) : options.command("client", "delete", "-r", it)));
+        it ->
+            "to delete all files in it: "
+                + (now
+                    ? options.command("client", "delete", "-r", "--now", it)
+                    : options.command("client", "delete", "-r", it)));
     var file = now ? FileNames.version(files, name) : FileNames.file(files, name);
     if (now || !file.latest()) {
       return purge(file, FileNames.isId(name) ? List.of(file) : versions(file.path()));
@@ -108,7 +112,9 @@ record FileChanges(FileStore files, Console console, ClusterOptions options, boo
         files,
         name,
         Scope.TRASH,
-        it -> "to restore all its files from the trash: " + options.command("client", "restore", "-r", it));
+        it ->
+            "to restore all its files from the trash: "
+                + options.command("client", "restore", "-r", it));
     var named = FileNames.version(files, name);
     if (named.deleteMarker() || named.latest()) {
       return () -> restored(files.restore(named.path()));

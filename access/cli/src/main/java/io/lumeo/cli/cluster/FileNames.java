@@ -7,7 +7,6 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileQuery.Scope;
 import io.lumeo.cluster.protocol.FileVersion;
-import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -67,8 +66,7 @@ final class FileNames {
       if (folder.isPresent()) {
         throw new ClusterException(
             Code.INVALID,
-            "it is a folder; "
-                + remedy.apply(folder.get().isEmpty() ? "/" : folder.get()));
+            "it is a folder; " + remedy.apply(folder.get().isEmpty() ? "/" : folder.get()));
       }
     }
   }

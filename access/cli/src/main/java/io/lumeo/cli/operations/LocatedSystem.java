@@ -1,6 +1,5 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.cli.SystemOptions;
 import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
@@ -13,6 +12,7 @@ import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.PoolLocation;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.pools.MountGuard;
 import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.configuration.Configuration;
@@ -95,7 +95,9 @@ public record LocatedSystem(
   List<String> commandOptions(SystemOptions given) throws StorageFailure, IOException {
     var named = ConfigurationFile.of(given.configuration(), environment).path();
     var other =
-        known.flatMap(Configuration::file).filter(it -> !it.equals(named.toAbsolutePath().normalize()));
+        known
+            .flatMap(Configuration::file)
+            .filter(it -> !it.equals(named.toAbsolutePath().normalize()));
     return other.isPresent()
         ? given.hostWords(configured().setup().name(), other.get())
         : given.hostWords(prefix);

@@ -86,8 +86,8 @@ final class VolumeMount implements Callable<Integer> {
     session
         .printer(change)
         .done(
-            "'%s' is mounted at %s; undo it with 'lumeo volume umount %s'"
-                .formatted(name, mountPoint, name),
+            "'%s' is mounted at %s; undo it with 'lumeo volume umount %s%s'"
+                .formatted(name, mountPoint, name, change.directoryOption()),
             mounted);
     return ExitCode.OK.code();
   }

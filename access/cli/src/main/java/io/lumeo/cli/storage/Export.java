@@ -1,8 +1,8 @@
 package io.lumeo.cli.storage;
 
-import io.lumeo.storage.RbdAddress;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.RbdAddress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.Words;
@@ -84,7 +84,9 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
             isDevice ? "block" : "network",
             (isDevice
                     ? "<source dev='%s'/>".formatted(xml(address))
-                    : RbdAddress.parse(address).map(Export::source).orElseGet(() -> source(URI.create(address), failsOver)))
+                    : RbdAddress.parse(address)
+                        .map(Export::source)
+                        .orElseGet(() -> source(URI.create(address), failsOver)))
                 .indent(2),
             readOnly ? "  <readonly/>\n" : "");
   }

@@ -49,7 +49,11 @@ public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationFold
     return configuration().hosts().stream()
         .map(host ->
             new Member(
-                host, Optional.ofNullable(looks.get(host.name())), () -> agent.setup(host), true, watch.commandOptions()))
+                host,
+                Optional.ofNullable(looks.get(host.name())),
+                () -> agent.setup(host),
+                true,
+                watch.commandOptions()))
         .toList();
   }
 

@@ -1,12 +1,12 @@
 package io.lumeo.agent;
 
-import java.util.ArrayList;
-import io.lumeo.configuration.Configuration;
 import io.lumeo.commands.Commands;
+import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 

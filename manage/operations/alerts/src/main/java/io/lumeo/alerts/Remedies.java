@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// Finds the remedies of alerts for one evaluation. A host's advisor is fetched once, and only if
 /// the host has an alert.
@@ -59,6 +60,10 @@ final class Remedies {
             inventory.volume(alert.subject()).map(volume -> ofVolume(trouble, volume, advisor)));
   }
 
+  private static List<Advice> both(List<Advice> first, List<Advice> second) {
+    return Stream.concat(first.stream(), second.stream()).toList();
+  }
+
   private static List<Advice> ofPool(Trouble trouble, Alert alert, Pool pool, Advisor advisor) {
     return switch (trouble) {
       case POOL_DATA_FULL, POOL_FULL_SOON, POOL_FILLING_FAST ->
@@ -66,9 +71,10 @@ final class Remedies {
               ? advisor.extendMetadata(pool)
               : advisor.makeRoom(pool);
       case POOL_METADATA_FULL, POOL_METADATA_FILLS_FIRST -> advisor.extendMetadata(pool);
-      case POOL_OUT_OF_SPACE, POOL_READ_ONLY -> advisor.extendWhatIsFull(pool);
-      case POOL_NEEDS_CHECK -> advisor.check(pool);
-      case POOL_FAILED -> advisor.repair(pool);
+      case POOL_OUT_OF_SPACE -> advisor.extendWhatIsFull(pool);
+      case POOL_READ_ONLY -> both(advisor.extendWhatIsFull(pool), advisor.log(pool));
+      case POOL_NEEDS_CHECK -> both(advisor.check(pool), advisor.log(pool));
+      case POOL_FAILED -> both(advisor.repair(pool), advisor.log(pool));
       case GROUP_CANNOT_EXTEND -> advisor.addDevice(pool);
       case POOL_NOT_WATCHED ->
           advisor.propose(new Change.Maintain(pool.uuid(), Change.Maintenance.MONITOR));

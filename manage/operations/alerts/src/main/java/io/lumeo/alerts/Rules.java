@@ -61,7 +61,6 @@ public final class Rules {
               .says(
                   "{Term} {vg}/{pool} on {host} has failed",
                   "No volume of the pool can be read or written.",
-                  look("dmesg | grep -i thin"),
                   DOCTOR,
                   "Before a repair, copy the metadata: it is small, and a second repair may lose what the first kept.");
       case POOL_READ_ONLY ->
@@ -69,7 +68,6 @@ public final class Rules {
               .says(
                   "{Term} {vg}/{pool} on {host} is read-only",
                   "Writes to every volume of the pool fail; most often its metadata is full or could not be written.",
-                  look("dmesg | grep -i thin"),
                   DOCTOR);
       case POOL_OUT_OF_SPACE ->
           poolState("out_of_data")
@@ -83,7 +81,6 @@ public final class Rules {
               .says(
                   "{Term} {vg}/{pool} on {host} needs its metadata checked",
                   "The kernel found an error in the pool's metadata and takes no changes of it until it has been checked; volumes may be read-only now or after the next activation.",
-                  look("dmesg | grep -i thin"),
                   DOCTOR);
       case TRANSACTION_ID_MISMATCH ->
           criticalCheck(
@@ -638,7 +635,7 @@ public final class Rules {
                   "Volume {vg}/{lv} on {host} does {value} fewer operations than usual at this time",
                   "It is asked for work and gets less done than its baseline: a slow device, a rebuild, or too many snapshots.",
                   look("iostat -x 5 3"),
-                  look("lvs -a -o+sync_percent,snap_percent,devices {vg}"));
+                  DOCTOR);
       case LATENCY_HIGH ->
           new Row(new Gauge(Metric.VOLUME_LATENCY_SECONDS), SECONDS)
               .above(warning(0.100))
@@ -648,7 +645,7 @@ public final class Rules {
                   "Operations on volume {vg}/{lv} on {host} take {value}",
                   "Whatever waits for this volume is slow.",
                   look("iostat -x 5 3"),
-                  look("dmesg | tail -n 50"));
+                  DOCTOR);
       case PLAN_UNFINISHED ->
           new Row(new Gauge(Metric.UNFINISHED_PLANS), COUNT)
               .above(warning(1))

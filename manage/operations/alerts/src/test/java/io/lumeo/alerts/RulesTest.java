@@ -129,6 +129,17 @@ class RulesTest {
         .isEqualTo("Shelf upper on rack has failed");
   }
 
+  /// The others can fire for any system, whose driver says where to look.
+  @Test
+  void onlyTroublesOfLvmAloneNameItsToolsOrTheKernelsLog() {
+    assertThat(Rules.defaults())
+        .filteredOn(
+            rule -> rule.next().stream().anyMatch(step -> step.matches("(dmesg|lvs|vgs|pvs) .*")))
+        .extracting(Rule::name)
+        .containsExactlyInAnyOrder(
+            "DeviceMissing", "SnapshotInvalid", "PoolNotWatched", "GroupCannotExtend");
+  }
+
   /// A rule knows no host, so a command of its own would go around the planner.
   @Test
   void aRuleHasOnlySentencesAndCommandsThatLook() {

@@ -1,8 +1,8 @@
 package io.lumeo.audit;
 
-import io.lumeo.storage.Words;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -59,7 +59,8 @@ public final class Reserve {
         .findFirst()
         .map(folder ->
             "the disk that holds %s is full (%s are free, the state and the audit record need %s)"
-                .formatted(folder, Words.bytes(availableBytes(folder)), Words.bytes(LOW_WATER_BYTES)));
+                .formatted(
+                    folder, Words.bytes(availableBytes(folder)), Words.bytes(LOW_WATER_BYTES)));
   }
 
   /// Sets aside what is missing, as far as that leaves the disk well above its low-water mark.

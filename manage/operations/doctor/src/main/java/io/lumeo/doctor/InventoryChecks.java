@@ -78,7 +78,11 @@ record InventoryChecks(Advisor advisor, Symptoms symptoms) {
       case OK, UNKNOWN -> {}
       case DEGRADED -> symptoms.add(Trouble.VOLUME_DEGRADED, volume, reason, List.of());
       case OUT_OF_SPACE, READ_ONLY, INVALID, FAILED ->
-          symptoms.add(Trouble.VOLUME_FAILED, volume, reason, List.of(look("dmesg")));
+          symptoms.add(
+              Trouble.VOLUME_FAILED,
+              volume,
+              reason,
+              advisor.inventory().pool(volume.pool()).map(advisor::log).orElse(List.of()));
     }
   }
 

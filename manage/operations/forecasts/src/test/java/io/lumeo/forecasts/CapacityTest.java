@@ -248,7 +248,9 @@ class CapacityTest {
     assertThat(promised().admit(2600, 300, 0, 2, 0.2).reason())
         .contains("could grow to 2.05 times", "2.00 is the limit");
     assertThat(promised().admit(1, 199, 0, 2, 0.2).reason())
-        .contains("only 199 B are free in the pool, and 200 B must be", "20 % of it, or what a day may take");
+        .contains(
+            "only 199 B are free in the pool, and 200 B must be",
+            "20 % of it, or what a day may take");
     assertThat(promised().admit(1, 300, 301, 2, 0.2).admitted()).isFalse();
   }
 }

@@ -1,7 +1,5 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.configuration.Configuration;
-import java.nio.file.Path;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.AlertSettings;
@@ -10,6 +8,8 @@ import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rule.Step;
 import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.Severity;
+import io.lumeo.configuration.Configuration;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -165,10 +165,11 @@ class AlertMappingTest {
   void commandsNameTheirConfigurationSoThatTheyRunFromAnywhere() {
     var own =
         Configured.by(
-            """
-            state: /srv/my pool/state
-            hosts: [{name: local, kind: pool, folder: /srv/my pool}]
-            """).readFrom(Path.of("/srv/my pool/./lumeo.yaml"));
+                """
+                state: /srv/my pool/state
+                hosts: [{name: local, kind: pool, folder: /srv/my pool}]
+                """)
+            .readFrom(Path.of("/srv/my pool/./lumeo.yaml"));
     assertThat(own.readFrom(Configuration.USUAL_FILE).commandOptions()).isEmpty();
     assertThat(AlertMapping.settings(own, List.of()).rules())
         .flatMap(rule -> rule.next())
