@@ -1,5 +1,7 @@
 package io.lumeo.buckets;
 
+import io.lumeo.buckets.ObjectStore.Listed;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Progress;
@@ -7,6 +9,7 @@ import io.lumeo.storage.Records;
 import io.lumeo.storage.Sha256;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
 import java.time.InstantSource;
@@ -30,6 +33,10 @@ public final class Bucket {
   private static final String COPIES = "copies/";
   private static final String CHUNKS = "chunks/";
 
+  /// Ends the key of an empty object that marks a manifest as trashed. The manifest stays, so that
+  /// a Lumeo that knows no trash keeps the chunks too.
+  private static final String TRASH = ".trash";
+
   private final ObjectStore store;
   private final InstantSource clock;
   private final RandomGenerator random;
@@ -52,10 +59,14 @@ public final class Bucket {
 
   /// Reads all manifests.
   public BucketContents contents() throws StorageFailure {
+    return contents(store.list(COPIES));
+  }
+
+  private BucketContents contents(List<Listed> listing) throws StorageFailure {
     var copies = new ArrayList<StoredCopy>();
     var unreadable = new TreeMap<String, String>();
     try (var requests = new Requests(Progress.none())) {
-      for (var id : sizes(COPIES).keySet()) {
+      for (var id : bySum(listing, COPIES, "").keySet()) {
         requests.submit(() -> {
           try {
             var copy = new StoredCopy(id, manifest(id));
@@ -70,7 +81,18 @@ public final class Bucket {
     copies.sort(
         Comparator.comparing((StoredCopy copy) -> copy.manifest().takenAt())
             .thenComparing(StoredCopy::id));
-    return new BucketContents(name(), copies, unreadable);
+    var marks = bySum(listing, COPIES, TRASH);
+    var kept = new ArrayList<StoredCopy>();
+    var trash = new ArrayList<TrashedCopy>();
+    for (var copy : copies) {
+      var mark = marks.get(copy.id());
+      if (mark == null) {
+        kept.add(copy);
+      } else {
+        trash.add(new TrashedCopy(copy, mark.modifiedAt().plus(Change.Trash.USUAL_TIME)));
+      }
+    }
+    return new BucketContents(name(), kept, trash, unreadable);
   }
 
   /// Reads all of a copy and checks its sums.
@@ -90,25 +112,74 @@ public final class Bucket {
     }
   }
 
-  /// What [#delete] would free. Nothing is changed.
-  public Freed wouldFree(Set<String> ids) throws StorageFailure {
-    return freed(unreferenced(ids));
+  /// Moves a copy to the trash for [Change.Trash#USUAL_TIME]. That frees nothing.
+  public void trash(StoredCopy copy) throws StorageFailure {
+    store.put(COPIES + copy.id() + TRASH, new byte[0]);
   }
 
-  /// Deletes copies, and frees every chunk that no other refers to, those of stopped copies too. If
-  /// it fails halfway, all other copies are whole and the next call frees the rest.
+  /// Takes a copy out of the trash.
+  ///
+  /// @throws StorageFailure.Busy while a deletion runs
+  /// @throws NotFound if it has been deleted for good meanwhile
+  public void restore(StoredCopy copy) throws StorageFailure {
+    try (var lock = lock(BucketLock.Kind.COPY)) {
+      if (store.get(COPIES + copy.id(), Manifest.MAX_BYTES).isEmpty()) {
+        throw new NotFound("%s has just been deleted for good".formatted(copy.manifest().name()));
+      }
+      store.delete(COPIES + copy.id() + TRASH);
+      lock.renew(); // no deletion has begun while it was still in the trash
+    }
+  }
+
+  /// What [#delete] would free. Nothing is changed.
+  public Freed wouldFree(Set<String> ids) throws StorageFailure {
+    return freed(unreferenced(contents(), ids));
+  }
+
+  /// Deletes copies for good, also from the trash, and frees every chunk that no other refers to,
+  /// those of stopped copies too. If it fails halfway, all other copies are whole and the next call
+  /// frees the rest.
   ///
   /// @param ids of copies, readable or not; none to free chunks only
   /// @throws StorageFailure.Busy while a copy or another deletion runs
   /// @throws Refused if it cannot be told what another copy refers to
   public Freed delete(Set<String> ids, Progress progress) throws StorageFailure {
+    return free(ids, false, progress);
+  }
+
+  /// The same for copies whose time in the trash is over.
+  ///
+  /// @param ids as [BucketContents#expired] has found them
+  /// @throws Refused if one of them has been restored meanwhile
+  public Freed prune(Set<String> ids, Progress progress) throws StorageFailure {
+    return free(ids, true, progress);
+  }
+
+  private Freed free(Set<String> ids, boolean onlyExpired, Progress progress)
+      throws StorageFailure {
     try (var lock = lock(BucketLock.Kind.DELETE);
         var requests = new Requests(progress)) {
-      var garbage = unreferenced(ids);
+      var listing = store.list(COPIES);
+      var contents = contents(listing);
+      if (onlyExpired
+          && !contents.expired(clock.instant()).stream()
+              .map(StoredCopy::id)
+              .toList()
+              .containsAll(ids)) {
+        throw new Refused(
+            "nothing is deleted, since the trash has changed meanwhile; run this again");
+      }
+      var garbage = unreferenced(contents, ids);
       var freed = freed(garbage);
       lock.renew();
       for (var id : ids) {
         store.delete(COPIES + id);
+      }
+      var manifests = bySum(listing, COPIES, "").keySet();
+      for (var mark : bySum(listing, COPIES, TRASH).entrySet()) {
+        if (ids.contains(mark.getKey()) || !manifests.contains(mark.getKey())) {
+          store.delete(mark.getValue().key());
+        }
       }
       var done = new AtomicLong();
       for (var chunk : garbage.entrySet()) {
@@ -129,7 +200,10 @@ public final class Bucket {
 
   /// The size of each chunk and index that is stored, by its sum.
   Map<String, Long> storedChunks() throws StorageFailure {
-    return sizes(CHUNKS);
+    var sizes = new HashMap<String, Long>();
+    bySum(store.list(CHUNKS), CHUNKS, "")
+        .forEach((sum, object) -> sizes.put(sum, Math.max(0, object.sizeBytes())));
+    return sizes;
   }
 
   void putChunk(String sum, byte[] content) throws StorageFailure {
@@ -139,6 +213,7 @@ public final class Bucket {
   StoredCopy putManifest(Manifest manifest) throws StorageFailure {
     var json = Json.write(manifest);
     var copy = new StoredCopy(Sha256.hex(json), manifest);
+    store.delete(COPIES + copy.id() + TRASH); // the same snapshot gives the same id again
     store.put(COPIES + copy.id(), json);
     return copy;
   }
@@ -158,15 +233,15 @@ public final class Bucket {
     return exactly(CHUNKS + chunk.sum(), chunk.lengthBytes(manifest.sizeBytes()));
   }
 
-  private Map<String, Long> unreferenced(Set<String> deleted) throws StorageFailure {
-    var contents = contents();
+  private Map<String, Long> unreferenced(BucketContents contents, Set<String> deleted)
+      throws StorageFailure {
     for (var unreadable : contents.unreadable().entrySet()) {
       if (!deleted.contains(unreadable.getKey())) {
         throw needsUnknown(unreadable.getKey(), unreadable.getValue());
       }
     }
     var garbage = storedChunks();
-    for (var copy : contents.copies()) {
+    for (var copy : contents.withTrash()) {
       if (!deleted.contains(copy.id())) {
         try {
           chunks(copy.manifest()).forEach(chunk -> garbage.remove(chunk.sum()));
@@ -190,15 +265,18 @@ public final class Bucket {
   }
 
   /// Objects with other names are somebody else's, and are neither read nor deleted.
-  private Map<String, Long> sizes(String folder) throws StorageFailure {
-    var sizes = new HashMap<String, Long>();
-    for (var object : store.list(folder)) {
-      var name = object.key().substring(folder.length());
-      if (SUM.matcher(name).matches()) {
-        sizes.put(name, Math.max(0, object.sizeBytes()));
+  private static Map<String, Listed> bySum(List<Listed> listing, String folder, String ending) {
+    var found = new HashMap<String, Listed>();
+    for (var object : listing) {
+      var key = object.key();
+      if (key.endsWith(ending)) {
+        var sum = key.substring(0, key.length() - ending.length()).substring(folder.length());
+        if (SUM.matcher(sum).matches()) {
+          found.put(sum, object);
+        }
       }
     }
-    return sizes;
+    return found;
   }
 
   private Manifest manifest(String id) throws StorageFailure {

@@ -4,33 +4,80 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
+import java.time.Instant;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The copies in a bucket, as one look found them.
 ///
 /// @param place the bucket's name for people
-/// @param copies oldest first
+/// @param copies oldest first, without those in the trash
+/// @param trash oldest first
 /// @param unreadable why a manifest cannot be read, by its id
 public record BucketContents(
-    String place, List<StoredCopy> copies, SortedMap<String, String> unreadable) {
+    String place,
+    List<StoredCopy> copies,
+    List<TrashedCopy> trash,
+    SortedMap<String, String> unreadable) {
   private static final String LATEST = "@latest";
 
   /// Finds a copy by `VOLUME@SNAPSHOT`, `VOLUME@latest`, or at least eight digits of its id.
   ///
   /// @throws StorageFailure if that is none, or several
   public StoredCopy find(String name) throws StorageFailure {
+    var meant = meant(name, copies);
+    if (meant.isEmpty() && !meant(name, trashed()).isEmpty()) {
+      throw new NotFound(
+          "%2$s is in the trash of %1$s; 'lumeo bucket restore %1$s %2$s' brings it back"
+              .formatted(place, name));
+    }
+    return only(name, meant);
+  }
+
+  /// The same in the trash.
+  public StoredCopy findInTrash(String name) throws StorageFailure {
+    var meant = meant(name, trashed());
+    if (meant.isEmpty()) {
+      throw new NotFound(
+          "the trash of %s has no copy %s; 'lumeo bucket list %1$s --trash' shows those it has"
+              .formatted(place, Words.printable(name)));
+    }
+    return only(name, meant);
+  }
+
+  /// The same in both. A name that is in both is ambiguous, and the latest is never in the trash.
+  public StoredCopy findAnywhere(String name) throws StorageFailure {
+    return name.endsWith(LATEST) ? find(name) : only(name, meant(name, withTrash()));
+  }
+
+  /// The copies whose time in the trash is over.
+  public List<StoredCopy> expired(Instant now) {
+    return trash.stream().filter(it -> !it.until().isAfter(now)).map(TrashedCopy::copy).toList();
+  }
+
+  /// All copies that need their chunks.
+  List<StoredCopy> withTrash() {
+    return Stream.concat(copies.stream(), trashed().stream()).toList();
+  }
+
+  private List<StoredCopy> trashed() {
+    return trash.stream().map(TrashedCopy::copy).toList();
+  }
+
+  private List<StoredCopy> meant(String name, List<StoredCopy> among) throws Refused {
     var meant =
-        copies.stream()
+        among.stream()
             .filter(copy ->
                 copy.manifest().name().equals(name)
                     || (name.length() >= 8 && copy.id().startsWith(name)))
             .toList();
-    if (meant.isEmpty()) {
-      meant = latest(name);
-    }
+    return meant.isEmpty() ? latest(name, among) : meant;
+  }
+
+  private StoredCopy only(String name, List<StoredCopy> meant) throws StorageFailure {
     if (meant.isEmpty()) {
       throw new NotFound(
           "%s has no copy %s; 'lumeo bucket list %1$s' shows those it has"
@@ -48,14 +95,14 @@ public record BucketContents(
   }
 
   /// The newest copy of each volume with that name: two hosts may share a prefix.
-  private List<StoredCopy> latest(String name) throws Refused {
+  private List<StoredCopy> latest(String name, List<StoredCopy> among) throws Refused {
     if (name.endsWith(LATEST) && !unreadable.isEmpty()) {
       throw new Refused(
           "a manifest in %s cannot be read, and may be the latest; name a copy that 'lumeo bucket list %1$s' shows"
               .formatted(place));
     }
     var newest = new TreeMap<String, StoredCopy>();
-    for (var copy : copies) {
+    for (var copy : among) {
       if (name.equals(copy.manifest().volume() + LATEST)) {
         newest.put(copy.manifest().volumeUuid(), copy);
       }

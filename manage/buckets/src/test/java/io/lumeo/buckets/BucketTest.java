@@ -189,6 +189,68 @@ class BucketTest {
   }
 
   @Test
+  void aCopyInTheTrashKeepsItsChunksUntilItsTimeIsOver() throws StorageFailure {
+    write(0);
+    var monday = snapshot("monday");
+    var copy = upload(monday).copy();
+    bucket.trash(copy);
+
+    assertThat(bucket.contents().copies()).isEmpty();
+    assertThatThrownBy(() -> bucket.contents().find("home@monday"))
+        .hasMessageContaining("'lumeo bucket restore s3://memory home@monday'");
+    assertThatThrownBy(() -> bucket.contents().findAnywhere("home@latest"))
+        .isInstanceOf(NotFound.class);
+    assertThat(bucket.contents().findAnywhere("home@monday")).isEqualTo(copy);
+    store.advance(Change.Trash.USUAL_TIME.minusSeconds(1));
+    assertThat(bucket.contents().expired(store.instant())).isEmpty();
+    assertThat(bucket.prune(Set.of(), NONE).chunks()).isZero();
+    assertThat(bucket.delete(Set.of(), NONE).chunks()).isZero();
+
+    bucket.restore(bucket.contents().findInTrash("home@monday"));
+    assertComesBack(monday, bucket.contents().find("home@latest"));
+    assertThatThrownBy(() -> bucket.contents().findInTrash("home@monday"))
+        .isInstanceOf(NotFound.class);
+
+    bucket.trash(copy);
+    store.advance(Change.Trash.USUAL_TIME);
+    assertThat(bucket.contents().expired(store.instant())).containsExactly(copy);
+    store.once(
+        "delete copies/",
+        _ -> assertThatThrownBy(() -> bucket.restore(copy)).isInstanceOf(Busy.class));
+    bucket.prune(Set.of(copy.id()), NONE);
+    assertThatThrownBy(() -> bucket.restore(copy)).isInstanceOf(NotFound.class);
+    assertThat(store.keys("")).isEmpty();
+  }
+
+  @Test
+  void whatIsCopiedAgainLeavesTheTrashAndIsNotPruned() throws StorageFailure {
+    write(0);
+    var monday = snapshot("monday");
+    var copy = upload(monday).copy();
+    bucket.trash(copy);
+    store.advance(Change.Trash.USUAL_TIME);
+
+    assertThat(upload(monday).copy()).isEqualTo(copy);
+
+    assertThatThrownBy(() -> bucket.prune(Set.of(copy.id()), NONE)).isInstanceOf(Refused.class);
+    assertComesBack(monday, bucket.contents().find("home@monday"));
+  }
+
+  @Test
+  void aDeletionThatIsCutOffBringsNothingBackFromTheTrash() throws StorageFailure {
+    write(0);
+    var copy = upload(snapshot("monday")).copy();
+    bucket.trash(copy);
+    store.once("did delete copies/", BucketTest::cut);
+    assertThatThrownBy(() -> bucket.delete(Set.of(copy.id()), NONE))
+        .isInstanceOf(Unreachable.class);
+
+    assertThat(bucket.contents().withTrash()).isEmpty();
+    bucket.prune(Set.of(), NONE);
+    assertThat(store.keys("")).isEmpty();
+  }
+
+  @Test
   void aCopyAndADeletionExcludeEachOther() throws StorageFailure {
     write(0);
     var monday = snapshot("monday");

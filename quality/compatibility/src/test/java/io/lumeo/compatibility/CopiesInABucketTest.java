@@ -174,15 +174,34 @@ class CopiesInABucketTest {
   }
 
   private void deleteAll() {
-    assertThat(lumeo("bucket delete " + URL + " v@monday").expectExit(2).stderr())
+    ok("policy add v --hourly --keep 1"); // gives the pool a configuration, and so a record
+    assertThat(lumeo("bucket delete " + URL + " v@monday -n").stdout()).contains("would move");
+    var back =
+        ok("bucket delete " + URL + " v@monday").split("to get it back: lumeo ", 2)[1].strip();
+    assertThat(ok("bucket list " + URL)).doesNotContain("v@monday");
+    assertThat(ok("bucket list " + URL + " --trash"))
+        .contains("v@monday")
+        .doesNotContain("v@tuesday");
+    assertThat(ok("bucket prune " + URL + " --yes")).contains("0 B freed");
+    assertThat(lumeo(back + " -n").stdout()).contains("would take");
+    assertThat(ok(back)).contains("v@monday is back");
+    assertThat(ok("bucket verify " + URL + " v@monday")).contains("is whole");
+
+    assertThat(lumeo("bucket delete " + URL + " v@monday --now").expectExit(2).stderr())
         .contains("--yes");
     assertThat(lumeo("bucket prune " + URL).expectExit(2).stderr()).contains("--yes");
-    assertThat(lumeo("bucket delete " + URL + " v@monday -n").stdout()).contains("would delete");
-    assertThat(ok("bucket delete " + URL + " v@monday --yes")).contains("68.14 KiB freed");
+    assertThat(lumeo("bucket delete " + URL + " v@monday --now -n").stdout())
+        .contains("would delete");
+    assertThat(ok("bucket delete " + URL + " v@monday --now --yes")).contains("68.14 KiB freed");
     assertThat(ok("bucket verify " + URL + " v@tuesday")).contains("is whole");
-    ok("bucket delete " + URL + " v@tuesday --yes");
+    ok("bucket delete " + URL + " v@tuesday");
+    ok("bucket delete " + URL + " v@tuesday --now --yes");
     assertThat(ok("bucket prune " + URL + " --yes")).contains("0 B freed");
-    assertThat(ok("bucket list " + URL)).doesNotContain("v@");
+    assertThat(ok("bucket list " + URL) + ok("bucket list " + URL + " --trash"))
+        .doesNotContain("v@");
+    assertThat(ok("audit list -o json"))
+        .contains("bucket.trash", "bucket.restore", "bucket.prune", "bucket.delete")
+        .containsPattern("delete for good v@monday, id \\p{XDigit}{64}");
   }
 
   private Tool.Result lumeo(String line) {

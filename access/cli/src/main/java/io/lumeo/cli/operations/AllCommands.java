@@ -100,7 +100,7 @@ public final class AllCommands {
             () -> new MigrationCommands(session)),
         new Entry(
             "bucket",
-            "List, verify and delete the copies of snapshots in an S3 bucket.",
+            "List, verify, delete and restore the copies of snapshots in an S3 bucket.",
             () -> new BucketCommands(session)),
         new Entry(
             "snapshot hold",

@@ -1,7 +1,8 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.buckets.Bucket;
 import io.lumeo.buckets.StoredCopy;
+import io.lumeo.buckets.TrashedCopy;
+import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Output;
 import io.lumeo.cli.Printer.Column;
@@ -10,8 +11,6 @@ import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -45,30 +44,47 @@ final class BucketCommands {
     this.session = session;
   }
 
-  /// The options of what deletes.
-  static final class Deleting {
-    @Mixin Output output = new Output();
+  /// The options of what changes a bucket. The configuration is the one whose record is told.
+  static class Changing extends ConfigurationOptions {
+    @Option(
+        names = {"-n", "--dry-run"},
+        description = "Say what would be done, and do nothing.")
+    boolean dryRun;
+  }
 
+  /// The options of what deletes.
+  static final class Deleting extends Changing {
     @Option(
         names = {"-y", "--yes"},
         description = "Do it without asking.")
     boolean yes;
-
-    @Option(
-        names = {"-n", "--dry-run"},
-        description = "Say what would be freed, and do nothing.")
-    boolean dryRun;
   }
 
   @Command(name = "list", description = "Lists the copies, oldest first.")
-  int list(@Parameters(paramLabel = "URL", description = PLACE) String url, @Mixin Output output)
+  int list(
+      @Parameters(paramLabel = "URL", description = PLACE) String url,
+      @Option(names = "--trash", description = "List those in the trash instead.") boolean trash,
+      @Mixin Output output)
       throws StorageFailure {
     try (var store = session.objectStore(url)) {
       var contents = session.bucket(store).contents();
-      output.to(session.console()).list(contents.copies(), COLUMNS);
+      var printer = output.to(session.console());
+      if (trash) {
+        printer.list(contents.trash(), trashColumns());
+      } else {
+        printer.list(contents.copies(), COLUMNS);
+      }
       contents.unreadable().values().forEach(session.console()::warn);
       return (contents.unreadable().isEmpty() ? ExitCode.OK : ExitCode.FAILED).code();
     }
+  }
+
+  private static List<Column<TrashedCopy>> trashColumns() {
+    return List.of(
+        Column.text("COPY", it -> it.copy().manifest().name()),
+        Column.text("ID", it -> it.copy().shortId()),
+        Column.number("DATA", it -> Words.bytes(it.copy().manifest().dataBytes())),
+        Column.text("UNTIL", it -> it.until().truncatedTo(ChronoUnit.SECONDS)));
   }
 
   @Command(name = "verify", description = "Reads all of a copy, and checks its sums.")
@@ -90,58 +106,44 @@ final class BucketCommands {
     }
   }
 
-  @Command(
-      name = "delete",
-      description = "Deletes copies and frees the chunks that no other needs, and asks first.")
+  @Command(name = "delete", description = "Moves copies to the bucket's trash, for 7 days.")
   int delete(
       @Parameters(index = "0", paramLabel = "URL", description = PLACE) String url,
       @Parameters(index = "1..*", arity = "1..*", paramLabel = "COPY", description = COPY)
           List<String> names,
+      @Option(
+              names = "--now",
+              description =
+                  "Skip the trash, or delete from it, and free the chunks that no other copy needs. Asks first.")
+          boolean now,
       @Mixin Deleting options)
       throws StorageFailure, IOException {
     try (var store = session.objectStore(url)) {
-      var bucket = session.bucket(store);
-      var contents = bucket.contents();
-      var chosen = new TreeMap<String, String>();
-      for (var name : names) {
-        if (contents.unreadable().containsKey(name)) {
-          chosen.put(name, name);
-        } else {
-          var copy = contents.find(name);
-          chosen.put(copy.id(), copy.manifest().name());
-        }
-      }
-      return free(bucket, chosen.keySet(), String.join(", ", chosen.values()), options);
+      var changes = new BucketChanges(session, session.bucket(store), options);
+      return now ? changes.delete(names, options.yes) : changes.trash(names);
+    }
+  }
+
+  @Command(name = "restore", description = "Takes a copy out of the bucket's trash.")
+  int restore(
+      @Parameters(index = "0", paramLabel = "URL", description = PLACE) String url,
+      @Parameters(index = "1", paramLabel = "COPY", description = COPY) String name,
+      @Mixin Changing options)
+      throws StorageFailure, IOException {
+    try (var store = session.objectStore(url)) {
+      return new BucketChanges(session, session.bucket(store), options).restore(name);
     }
   }
 
   @Command(
       name = "prune",
-      description = "Frees the chunks that stopped copies and deletions have left, and asks first.")
+      description =
+          "Deletes the copies whose time in the trash is over, frees the chunks that no copy needs, and asks first.")
   int prune(
       @Parameters(paramLabel = "URL", description = PLACE) String url, @Mixin Deleting options)
       throws StorageFailure, IOException {
     try (var store = session.objectStore(url)) {
-      return free(session.bucket(store), Set.of(), "the chunks of no copy", options);
+      return new BucketChanges(session, session.bucket(store), options).prune(options.yes);
     }
-  }
-
-  private int free(Bucket bucket, Set<String> ids, String what, Deleting options)
-      throws StorageFailure, IOException {
-    var printer = options.output.to(session.console());
-    if (options.dryRun) {
-      var bytes = Words.bytes(bucket.wouldFree(ids).bytes());
-      return printer.would("delete %s in %s, and free %s".formatted(what, bucket.name(), bytes));
-    }
-    session
-        .console()
-        .requireConsent(
-            options.yes, "this deletes %s in %s for good".formatted(what, bucket.name()));
-    Bucket.Freed freed;
-    try (var progress = session.transferLine(options.output)) {
-      freed = bucket.delete(ids, progress);
-    }
-    printer.done("deleted %s: %s freed".formatted(what, Words.bytes(freed.bytes())), freed);
-    return ExitCode.OK.code();
   }
 }
