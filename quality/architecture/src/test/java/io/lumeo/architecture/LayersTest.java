@@ -249,6 +249,7 @@ class LayersTest {
                       "cluster.backup",
                       "alerts",
                       "audit",
+                      "buckets",
                       "cli",
                       "cli.pools",
                       "cli.operations",

@@ -63,7 +63,7 @@ final class Messages {
   private static final Pattern PROSE = Pattern.compile("(^|[ (])[A-Za-z][a-z]+($|[ ,)'])");
   private static final Pattern CODE =
       Pattern.compile(
-          "^\\s*[A-Z]{2,} [A-Za-z_(*]+ ?[A-Z=(,]| = \\?| LIKE |[<|\\\\]|\\[\\^|\\.\\*|^lumeo |^--?[a-z]");
+          "^\\s*[A-Z]{2,} [A-Za-z_(*]+ ?[A-Z=(,]| = \\?| LIKE |SELECT |[<|\\\\]|\\[\\^|\\.\\*|^lumeo |^--?[a-z]");
 
   private Messages() {}
 

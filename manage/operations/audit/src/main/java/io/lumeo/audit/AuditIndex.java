@@ -35,8 +35,12 @@ public final class AuditIndex {
             sequence INTEGER NOT NULL REFERENCES audit_record (sequence),
             PRIMARY KEY (target, sequence)
           ) WITHOUT ROWID;
-          """,
-          "CREATE INDEX audit_record_verb ON audit_record (verb)");
+          """);
+
+  /// A component of its own, so that an older program does not refuse the state for an index.
+  private static final String VERBS = "audit-verbs";
+
+  private static final List<String> VERB_SCRIPTS = List.of("CREATE INDEX audit_record_verb ON audit_record (verb)");
 
   private static final String HAS_TARGET =
       "sequence IN (SELECT sequence FROM audit_target WHERE target = ?)";
@@ -58,6 +62,7 @@ public final class AuditIndex {
   /// @throws StateException if a newer program wrote it
   static AuditIndex open(Database database) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
+    database.migrate(VERBS, VERB_SCRIPTS);
     return new AuditIndex(database);
   }
 
