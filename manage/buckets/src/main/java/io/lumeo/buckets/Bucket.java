@@ -63,10 +63,11 @@ public final class Bucket {
   }
 
   private BucketContents contents(List<Listed> listing) throws StorageFailure {
+    var manifests = bySum(listing, COPIES, "");
     var copies = new ArrayList<StoredCopy>();
     var unreadable = new TreeMap<String, String>();
     try (var requests = new Requests(Progress.none())) {
-      for (var id : bySum(listing, COPIES, "").keySet()) {
+      for (var id : manifests.keySet()) {
         requests.submit(() -> {
           try {
             var copy = new StoredCopy(id, manifest(id));
@@ -82,6 +83,8 @@ public final class Bucket {
         Comparator.comparing((StoredCopy copy) -> copy.manifest().takenAt())
             .thenComparing(StoredCopy::id));
     var marks = bySum(listing, COPIES, TRASH);
+    // A Lumeo that knows no trash leaves the mark when it writes the copy again.
+    manifests.forEach((id, manifest) -> marks.computeIfPresent(id, (_, mark) -> manifest.modifiedAt().isAfter(mark.modifiedAt()) ? null : mark));
     var kept = new ArrayList<StoredCopy>();
     var trash = new ArrayList<TrashedCopy>();
     for (var copy : copies) {
@@ -256,7 +259,7 @@ public final class Bucket {
 
   private Refused needsUnknown(String id, String why) {
     return new Refused(
-        "nothing is deleted, since it is not known which chunks the copy %s needs: %s; or delete that copy too"
+        "nothing is deleted, since it is not known which chunks the copy %s needs: %s; or delete that copy too, with --now"
             .formatted(id, why));
   }
 
