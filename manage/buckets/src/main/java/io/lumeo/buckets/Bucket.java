@@ -84,7 +84,9 @@ public final class Bucket {
             .thenComparing(StoredCopy::id));
     var marks = bySum(listing, COPIES, TRASH);
     // A Lumeo that knows no trash leaves the mark when it writes the copy again.
-    manifests.forEach((id, manifest) -> marks.computeIfPresent(id, (_, mark) -> manifest.modifiedAt().isAfter(mark.modifiedAt()) ? null : mark));
+    manifests.forEach((id, manifest) ->
+        marks.computeIfPresent(
+            id, (_, mark) -> manifest.modifiedAt().isAfter(mark.modifiedAt()) ? null : mark));
     var kept = new ArrayList<StoredCopy>();
     var trash = new ArrayList<TrashedCopy>();
     for (var copy : copies) {

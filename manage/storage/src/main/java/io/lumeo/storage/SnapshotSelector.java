@@ -36,8 +36,12 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
     return end.isPresent() ? newestBefore(end.get(), volume, all) : names.snapshot(path);
   }
 
-  /// Whether the word after `@` has the form of a day.
-  public static boolean isDay(String word) {
+  /// Whether the word after `@` is a time, where no snapshot has it as its name.
+  public static boolean isTime(String word) {
+    return word.equals("latest") || word.equals("yesterday") || isDay(word);
+  }
+
+  private static boolean isDay(String word) {
     return word.matches("\\d{4}-\\d\\d-\\d\\d");
   }
 

@@ -4,7 +4,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.SnapshotSelector;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -58,23 +57,11 @@ final class DeleteOptions extends DestroyOptions {
           var volumes = new LinkedHashSet<Volume>();
           for (var address : addresses) {
             var volume = finder.find(names, address);
-            refuseDay(names, address, volume);
+            StorageCommands.requireShown(names, address, volume, now && !isConfirmed());
             volumes.add(volume);
           }
           return request(names, volumes);
         });
-  }
-
-  /// Snapshots are often named after days. A script that deletes one that is gone already must not
-  /// hit the one before it.
-  private static void refuseDay(NameResolver names, Address address, Volume found)
-      throws StorageFailure {
-    var word = address.path().substring(address.path().lastIndexOf('@') + 1);
-    if (SnapshotSelector.isDay(word) && !word.equals(found.name())) {
-      throw new StorageFailure.NotFound(
-          "no snapshot is called %s, and none is deleted by its day; the newest up to then is %s"
-              .formatted(address.quoted(), names.address(found).quoted()));
-    }
   }
 
   private Request request(NameResolver names, Collection<Volume> volumes) throws IOException {

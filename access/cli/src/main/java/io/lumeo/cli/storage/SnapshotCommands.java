@@ -191,7 +191,11 @@ final class SnapshotCommands {
     return session.request(
         options,
         address,
-        names -> StorageCommands.renaming(names.snapshot(address.path()), newName));
+        names -> {
+          var snapshot = names.snapshot(address.path());
+          StorageCommands.requireShown(names, address, snapshot, false);
+          return StorageCommands.renaming(snapshot, newName);
+        });
   }
 
   @Command(
@@ -232,7 +236,9 @@ final class SnapshotCommands {
     }
     StorageSession.Lookup<Request> rollback =
         names -> {
-          var snapshot = names.snapshot((to == null ? address : to).path());
+          var wanted = to == null ? address : to;
+          var snapshot = names.snapshot(wanted.path());
+          StorageCommands.requireShown(names, wanted, snapshot, !options.isConfirmed());
           var volume = to == null ? names.origin(snapshot) : names.volume(address.path());
           boolean keep = !consume && snapshot.kind() != Volume.Kind.CLASSIC_SNAPSHOT;
           var seen = names.inventory();
@@ -270,8 +276,7 @@ final class SnapshotCommands {
       @Parameters(
               paramLabel = "SNAPSHOT",
               arity = "1..*",
-              description =
-                  "The snapshot: [SYSTEM:][POOL/]VOLUME@NAME, or its name alone. NAME may be 'latest' or 'yesterday'.")
+              description = "The snapshot: [SYSTEM:][POOL/]VOLUME@NAME, or its name alone.")
           List<Address> addresses)
       throws StorageFailure, IOException {
     return options.delete(session, addresses, (names, address) -> names.snapshot(address.path()));

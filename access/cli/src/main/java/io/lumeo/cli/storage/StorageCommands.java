@@ -1,9 +1,11 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.cli.Entry;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.SnapshotSelector;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
@@ -79,6 +81,19 @@ public final class StorageCommands {
   /// How full something is, as a table shows it: `81.3`.
   static @Nullable String percent(@Nullable Usage usage) {
     return usage == null ? null : String.format(Locale.ROOT, "%.1f", 100 * usage.ratio());
+  }
+
+  /// Refuses to harm a snapshot that was found by a time, unless a question will show which it is.
+  /// Snapshots are often named after days, and a script that runs twice must not hit another one.
+  static void requireShown(NameResolver names, Address address, Volume found, boolean asks)
+      throws StorageFailure {
+    int at = address.path().lastIndexOf('@');
+    var word = address.path().substring(at + 1);
+    if (!asks && at >= 0 && SnapshotSelector.isTime(word) && !word.equals(found.name())) {
+      throw new StorageFailure.NotFound(
+          "no snapshot is called %s, and none is changed by its time without a question; if you mean %s, write that"
+              .formatted(address.quoted(), names.address(found).quoted()));
+    }
   }
 
   /// The renaming of a volume or snapshot.

@@ -265,7 +265,13 @@ final class VolumeCommands {
           String newName)
       throws StorageFailure, IOException {
     return session.request(
-        options, address, names -> StorageCommands.renaming(volume(names, address), newName));
+        options,
+        address,
+        names -> {
+          var volume = volume(names, address);
+          StorageCommands.requireShown(names, address, volume, false);
+          return StorageCommands.renaming(volume, newName);
+        });
   }
 
   @Command(

@@ -95,8 +95,18 @@ class FirstGuessesTest {
     lumeo.fails(15, "no client can reach photos@tuesday", "volume export photos@latest");
     lumeo.fails(2, "becomes what pool/tuesday is", "snapshot rollback photos@latest");
     lumeo.fails(2, "tuesday is lost for good", "rm --now photos@latest");
-    lumeo.fails(3, "up to then is photos@tuesday", "rm -f photos@2999-01-01");
-    assertThat(lumeo.ok("rm photos@latest")).contains("trash restore photos@tuesday");
+    for (var unasked :
+        List.of(
+            "rm photos@latest",
+            "rm -f --now photos@2999-01-01",
+            "snapshot rollback photos@latest --yes",
+            "snapshot rollback photos --to photos@latest --yes",
+            "snapshot rename photos@latest old",
+            "volume rename photos@latest old")) {
+      lumeo.fails(3, "if you mean photos@tuesday, write that", unasked);
+    }
+    lumeo.ok("snapshot rename photos@monday latest");
+    assertThat(lumeo.ok("rm photos@latest")).contains("'latest' is in the trash");
   }
 
   @Test

@@ -40,7 +40,8 @@ public final class AuditIndex {
   /// A component of its own, so that an older program does not refuse the state for an index.
   private static final String VERBS = "audit-verbs";
 
-  private static final List<String> VERB_SCRIPTS = List.of("CREATE INDEX audit_record_verb ON audit_record (verb)");
+  private static final List<String> VERB_SCRIPTS =
+      List.of("CREATE INDEX audit_record_verb ON audit_record (verb)");
 
   private static final String HAS_TARGET =
       "sequence IN (SELECT sequence FROM audit_target WHERE target = ?)";
