@@ -39,7 +39,7 @@ final class TrainingOfCluster {
       LocalCluster.create(folder, new LocalCluster.Shape(2, 1, 1, LocalCluster.randomLoopback()))
           .withS3();
       // A running cluster has an agent's state, which lists read.
-      WarmUp.in(folder.path()).agent(Watch.factory(Version.current()));
+      WarmUp.in(folder.path()).agentWithHistory(Watch.factory(Version.current()));
     }
   }
 

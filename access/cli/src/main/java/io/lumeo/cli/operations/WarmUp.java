@@ -12,18 +12,26 @@ import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.commands.LocalCommands;
+import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.HostSettings;
+import io.lumeo.configuration.SourceText;
+import io.lumeo.forecasts.Poll;
+import io.lumeo.forecasts.Samples;
+import io.lumeo.state.Database;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// The training run for the AOT caches: a few read-only commands and some polls of the agent,
@@ -34,6 +42,8 @@ public final class WarmUp {
 
   /// The doctor's exit code, as the recorded host is not monitored.
   private static final ExitCode BITES = ExitCode.DAMAGED;
+
+  private static final int HISTORY_HOURS = 30 * 24;
 
   private final Path folder;
   private final CountDownLatch polls = new CountDownLatch(POLLS);
@@ -132,6 +142,35 @@ public final class WarmUp {
               });
       agent.run();
       stopper.join();
+    }
+  }
+
+  /// Runs an agent, and gives its state a past: samples of a month, and a change of the policies.
+  /// Without them no trend would be fitted.
+  public void agentWithHistory(Monitoring.Factory monitoring)
+      throws IOException, InterruptedException {
+    agent(monitoring);
+    try (var database = Database.open(folder.resolve("state/state.db"))) {
+      var samples = Samples.open(database);
+      var keys = samples.keys("rehearsal");
+      var now = environment.time().instant();
+      var polls = new ArrayList<Poll>();
+      for (int hour = 0; hour < HISTORY_HOURS; hour += 3) {
+        double value = 1e6 + 1e3 * (hour + hour % 7);
+        polls.add(
+            new Poll(
+                now.minus(Duration.ofHours(HISTORY_HOURS - hour)),
+                keys.stream().collect(Collectors.toMap(key -> key, _ -> value))));
+      }
+      samples.addAll(polls);
+      samples.flush();
+      samples.rollUp(now);
+      var changed =
+          configuration(folder)
+              + "policies: [{id: all, volumes: [{name: '*'}], schedule: '@daily', retention: {last: 7}}]\n";
+      Files.writeString(folder.resolve("lumeo.yaml"), changed);
+      ConfigurationHistory.open(database, environment.time())
+          .record(List.of(new SourceText("lumeo.yaml", changed)), "training", "to have a past");
     }
   }
 
