@@ -1199,7 +1199,7 @@ groups:
         annotations:
           summary: "The record of what was done is broken, or cannot be written"
           description: "Where it was changed, cut or put together anew, nobody can rely on it; while it cannot be written, nothing is changed on any host."
-          next_steps: "lumeo audit verify # only looks\ndf -h /var/log/lumeo # only looks"
+          next_steps: "lumeo audit verify # only looks\nSee whether the disk that holds the record is full."
       - alert: ChannelFailing
         expr: "lumeo_alert_channel_failing >= 1"
         for: 300s
@@ -1209,4 +1209,4 @@ groups:
         annotations:
           summary: "Channel {{ $labels.channel }} takes no messages"
           description: "Whoever listens there hears of no trouble."
-          next_steps: "journalctl -u lumeo-agent -n 50 # only looks\nTest the channel once it is mended."
+          next_steps: "lumeo audit list --verb message.deliver # only looks\nThat lists the messages that were given up, and why.\nTest the channel once it is mended."

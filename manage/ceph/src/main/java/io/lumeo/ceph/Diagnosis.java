@@ -253,9 +253,13 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
             volume,
             "the snapshots of %s hold up to %s that it no longer needs"
                 .formatted(advisor.inventory().nameOf(volume), Words.bytes(held)),
-            List.of(
-                Advice.look(client.typed("rbd", "du", listing.namespace().spec(image.path()))),
-                Advice.manual("Delete the oldest, or let a policy keep fewer.")));
+            Stream.concat(
+                    advisor.deleteOldestSnapshot(volume).stream(),
+                    Stream.of(
+                        Advice.look(
+                            client.typed("rbd", "du", listing.namespace().spec(image.path()))),
+                        Advice.manual("Delete the oldest, or let a policy keep fewer.")))
+                .toList());
       }
     }
   }

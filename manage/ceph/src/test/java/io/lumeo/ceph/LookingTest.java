@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.commands.CommandResult;
 import io.lumeo.storage.Capability;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
@@ -178,6 +179,24 @@ class LookingTest {
     assertThat(symptoms.getFirst().advice().getFirst().text()).endsWith("ceph osd unset noout");
     assertThat(symptoms.get(2).detail())
         .endsWith("1 × 18.2.7 reef (stable), 5 × 16.2.15 pacific (stable)");
+  }
+
+  @Test
+  void theOldestOfTheSnapshotsThatHoldSpaceIsOfferedForDeletion() throws StorageFailure {
+    var now = new AtomicReference<>(Instant.parse("2026-03-01T00:00:00Z"));
+    ceph = Client.of(host, Map.of(), state, now::get);
+    var volume = ceph.create(ceph.pool("rbd"), "db");
+    host.rbd.quotaBytes = 32 * MIB;
+    ceph.write("rbd/db", 0, 4096, 1);
+    var old = ceph.snapshot(volume, "old");
+    ceph.write("rbd/db", 0, 4096, 2);
+    now.set(now.get().plusSeconds(60));
+    ceph.snapshot(volume, "new");
+
+    assertThat(ceph.symptoms())
+        .filteredOn(symptom -> symptom.trouble() == Trouble.SNAPSHOTS_HOLD_SPACE)
+        .map(symptom -> symptom.advice().getFirst().change())
+        .containsExactly(new Change.Delete(old));
   }
 
   @Test

@@ -63,6 +63,11 @@ record CheckedHost(
     return Optional.ofNullable(volumes.get(String.valueOf(snapshot.origin())));
   }
 
+  /// A command that only looks, to be run on this host.
+  Advice look(String command) {
+    return advisor.look(command);
+  }
+
   /// The advice to do a task for the group, pool or volume of that uuid.
   List<Advice> maintain(String uuid, Change.Maintenance task) {
     return advisor.propose(new Change.Maintain(uuid, task));

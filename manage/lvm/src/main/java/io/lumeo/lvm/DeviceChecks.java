@@ -1,6 +1,5 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
 import static io.lumeo.storage.Words.quoted;
 import static io.lumeo.storage.Words.roughBytes;
@@ -87,7 +86,9 @@ record DeviceChecks(CheckedHost host, Symptoms symptoms) {
               Trouble.DEVICE_OFFLINE,
               path,
               what + " takes no I/O",
-              List.of(look("lsblk -s -o+STATE " + quoted(fault.physicalVolume())), look("dmesg")));
+              List.of(
+                  host.look("lsblk -s -o+STATE " + quoted(fault.physicalVolume())),
+                  host.look("dmesg")));
       case FILE_DELETED ->
           add(
               Trouble.DEVICE_FILE_DELETED,
@@ -199,7 +200,7 @@ record DeviceChecks(CheckedHost host, Symptoms symptoms) {
   ///
   /// @param command shows more of it
   private void add(Trouble trouble, String object, String detail, String command, String remedy) {
-    symptoms.add(trouble, object, detail, List.of(look(command), manual(remedy)));
+    symptoms.add(trouble, object, detail, List.of(host.look(command), manual(remedy)));
   }
 
   private String shrunk(String path) {
@@ -221,7 +222,7 @@ record DeviceChecks(CheckedHost host, Symptoms symptoms) {
         .map(group -> host.maintain(group.uuid(), Maintenance.METADATA))
         .orElseGet(() ->
             List.of(
-                look(LIST_DEVICES),
+                host.look(LIST_DEVICES),
                 manual(
                     "No group that LVM can read has this device; see \"A group's metadata is lost\" in the handbook.")));
   }

@@ -1,6 +1,5 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
 import static io.lumeo.storage.Words.percent;
 import static io.lumeo.storage.Words.quoted;
@@ -36,7 +35,7 @@ record GroupChecks(CheckedHost host, Symptoms symptoms) {
           group,
           group.health().problem(),
           List.of(
-              look("vgs --foreign -o+vg_exported,vg_systemid"),
+              host.look("vgs --foreign -o+vg_exported,vg_systemid"),
               manual(
                   "If it is to be used here, its owner exports it and you import it; see vgimport(8).")));
       symptoms.ruleOut(Trouble.GROUP_CANNOT_EXTEND, group.uuid());
@@ -69,7 +68,7 @@ record GroupChecks(CheckedHost host, Symptoms symptoms) {
           "LVM's own record of group %s fills %s of its place"
               .formatted(group.name(), percent(metadata.ratio())),
           List.of(
-              look("vgs -o+vg_mda_free,vg_mda_size " + quoted(group.name())),
+              host.look("vgs -o+vg_mda_free,vg_mda_size " + quoted(group.name())),
               manual(
                   "Remove volumes you can spare, or move the record to a device with a larger metadata area; see --metadatasize in pvcreate(8) and --metadataignore in pvchange(8).")));
     }

@@ -176,7 +176,7 @@ final class Guards {
     }
     if (hasMerge(volume)) {
       throw new Refused(
-          "%s has a merge to come or going on; let it end first (unmount, then: lumeo lvm volume activate %s)"
+          "%s has a merge to come or going on; to let it end, unmount it and run: lumeo lvm volume activate %s"
               .formatted(volume.fullName(), volume.fullName()));
     }
     if (volume.mergeFailed()) {

@@ -1,6 +1,5 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
 import static io.lumeo.storage.Words.quoted;
 
@@ -46,7 +45,7 @@ record HostChecks(CheckedHost host, LvmBackups backups, Symptoms symptoms) {
             ? List.of(manual("Set activation/monitoring to 1 in lvm.conf."))
             : List.of(
                 manual("Enable and restart the service lvm2-monitor."),
-                look("systemctl status lvm2-monitor")));
+                host.look("systemctl status lvm2-monitor")));
   }
 
   // --- backups of LVM's metadata
@@ -102,7 +101,7 @@ record HostChecks(CheckedHost host, LvmBackups backups, Symptoms symptoms) {
           group,
           "data are being moved in group %s (%s)".formatted(group.name(), move),
           List.of(
-              look("lvs -a -o+copy_percent " + quoted(group.name())),
+              host.look("lvs -a -o+copy_percent " + quoted(group.name())),
               manual("A move that was cut short is resumed or aborted; see pvmove(8).")));
     }
   }

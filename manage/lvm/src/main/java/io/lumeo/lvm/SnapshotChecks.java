@@ -1,6 +1,5 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
 import static io.lumeo.storage.Words.quoted;
 
@@ -127,7 +126,9 @@ record SnapshotChecks(CheckedHost host, Map<String, String> ambiguousAtBoot, Sym
           Trouble.MERGE_FAILED,
           snapshot,
           snapshot.health().problem(),
-          List.of(look("dmesg"), look("lvs -a -o+lv_merge_failed,origin " + quoted(row.group()))));
+          List.of(
+              host.look("dmesg"),
+              host.look("lvs -a -o+lv_merge_failed,origin " + quoted(row.group()))));
     } else if (Diagnosis.isMerging(row)) {
       mergeWaits(snapshot);
     }

@@ -1,6 +1,5 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
 import static io.lumeo.storage.Words.percent;
 import static io.lumeo.storage.Words.quoted;
@@ -54,7 +53,8 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
       symptoms.add(Trouble.POOL_NEEDS_CHECK, pool, reason, List.of());
       symptoms.ruleOut(Trouble.POOL_READ_ONLY, pool.uuid());
     } else if (state == Health.State.DEGRADED) {
-      symptoms.add(Trouble.VOLUME_DEGRADED, pool, reason, VolumeChecks.redundancy(name(pool)));
+      symptoms.add(
+          Trouble.VOLUME_DEGRADED, pool, reason, VolumeChecks.redundancy(host, name(pool)));
       symptoms.ruleOut(Trouble.POOL_NEEDS_CHECK, pool.uuid());
     }
   }
@@ -107,7 +107,8 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
         "pool %s is %s full and LVM should have extended it at %d %%"
             .formatted(name(pool), percent(pool.data().ratio()), self.thresholdPercent()),
         Stream.concat(
-                host.advisor().extendData(pool).stream(), Stream.of(look("journalctl -u dm-event")))
+                host.advisor().extendData(pool).stream(),
+                Stream.of(host.look("journalctl -u dm-event")))
             .toList());
   }
 
@@ -142,7 +143,7 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
           pool,
           "somebody has reserved a metadata snapshot of pool %s".formatted(name),
           List.of(
-              look("pgrep -a thin_"),
+              host.look("pgrep -a thin_"),
               manual(
                   "If nothing reads it, send the pool the message release_metadata_snap; see dmsetup(8).")));
     }
@@ -164,8 +165,8 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
         "pool %s is at transaction %d and LVM's metadata at %d"
             .formatted(name, running.transactionId(), reported.orElse(0)),
         List.of(
-            look("dmsetup status --target thin-pool"),
-            look("lvs -o+transaction_id " + quoted(name))));
+            host.look("dmsetup status --target thin-pool"),
+            host.look("lvs -o+transaction_id " + quoted(name))));
   }
 
   private void spare(Pool pool) {

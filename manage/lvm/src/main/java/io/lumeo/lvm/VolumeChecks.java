@@ -1,6 +1,5 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
 import static io.lumeo.storage.Words.quoted;
 import static io.lumeo.storage.Words.roughBytes;
@@ -29,9 +28,9 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
   }
 
   /// Only a person can tell whether a device is gone for good.
-  static List<Advice> redundancy(String name) {
+  static List<Advice> redundancy(CheckedHost host, String name) {
     return List.of(
-        look("lvs -o+lv_health_status,raid_mismatch_count " + quoted(name)),
+        host.look("lvs -o+lv_health_status,raid_mismatch_count " + quoted(name)),
         manual(
             "Refresh it when its device is back, repair it when that is gone, or scrub it when its copies differ; see lvmraid(7)."));
   }
@@ -59,10 +58,11 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
               ? volume.health().problem()
               : "%s is suspended".formatted(name),
           List.of(
-              look("dmsetup info " + quoted(row.deviceName())),
+              host.look("dmsetup info " + quoted(row.deviceName())),
               manual("If what suspended it no longer runs, resume it; see dmsetup(8).")));
     } else if (volume.health().state() == Health.State.DEGRADED && !volume.isSnapshot()) {
-      symptoms.add(Trouble.VOLUME_DEGRADED, volume, volume.health().problem(), redundancy(name));
+      symptoms.add(
+          Trouble.VOLUME_DEGRADED, volume, volume.health().problem(), redundancy(host, name));
     }
     if (row.skipsActivation() && !volume.isSnapshot() && !mayPassForAnother(volume)) {
       symptoms.add(
@@ -80,7 +80,7 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
           Trouble.SIGNATURES_AMBIGUOUS,
           volume,
           "%s bears the signatures of several file systems".formatted(name),
-          List.of(look("wipefs --no-act " + quoted("/dev/" + name))));
+          List.of(host.look("wipefs --no-act " + quoted("/dev/" + name))));
     }
     readOnlyMount(volume, content);
     behind(volume, content);
@@ -118,7 +118,9 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
         volume,
         "%s could be written and is mounted read-only at %s"
             .formatted(name(volume), fileSystem.mountPoint()),
-        List.of(look("dmesg"), look("findmnt " + quoted(String.valueOf(fileSystem.mountPoint())))));
+        List.of(
+            host.look("dmesg"),
+            host.look("findmnt " + quoted(String.valueOf(fileSystem.mountPoint())))));
   }
 
   /// An extension that ended before its file system had grown.

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /// One step that a finding or an alert recommends. A command that changes something is made from a
 /// [Change] that was planned, by an [Advisor].
 ///
-/// @param text a command as it is typed; a sentence for [Kind#MANUAL]
+/// @param text a command as it is typed; for [Kind#MANUAL] a sentence, which may end in one
 /// @param change what the command does; null unless it is of [Kind#CHANGE]
 public record Advice(Kind kind, String text, @Nullable Change change) {
   private static final String LOOKS = " # only looks";

@@ -6,10 +6,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,10 +28,17 @@ public final class Advisor {
   /// Sizes are multiples of this where no group has extents.
   private static final long OWN_UNIT_BYTES = 1 << 20;
 
+  /// Precedes the command in which a text ends.
+  private static final String BEFORE_COMMAND = ": lumeo ";
+
+  /// A clause that mentions a command in quotes.
+  private static final Pattern HINT = Pattern.compile("; [^;]*['`]lumeo [^;]*");
+
   private final Inventory inventory;
   private final Planning planning;
   private final List<String> options;
   private final Map<String, SnapshotSpace> spaces;
+  private final HostShell shell;
 
   /// Plans a change, as [StorageSystem#preview] does.
   @FunctionalInterface
@@ -41,14 +50,16 @@ public final class Advisor {
   ///
   /// @param options the words by which a command finds the system, `--host` or `--dir` first
   public Advisor(Inventory inventory, Planning planning, List<String> options) {
-    this(inventory, planning, options, Map.of());
+    this(inventory, planning, options, Map.of(), HostShell.LOCAL);
   }
 
   private Advisor(
       Inventory inventory,
       Planning planning,
       List<String> options,
-      Map<String, SnapshotSpace> spaces) {
+      Map<String, SnapshotSpace> spaces,
+      HostShell shell) {
+    this.shell = shell;
     this.spaces = spaces;
     this.inventory = inventory;
     this.planning = planning;
@@ -59,7 +70,17 @@ public final class Advisor {
   ///
   /// @param counted what snapshots hold alone, by their uuids
   public Advisor withSpaces(Map<String, SnapshotSpace> counted) {
-    return new Advisor(inventory, planning, options, counted);
+    return new Advisor(inventory, planning, options, counted, shell);
+  }
+
+  /// The same for a host whose own tools are run through this shell.
+  public Advisor withShell(HostShell other) {
+    return new Advisor(inventory, planning, options, spaces, other);
+  }
+
+  /// How the tools of its host are run.
+  public HostShell shell() {
+    return shell;
   }
 
   /// What it advises on.
@@ -110,6 +131,30 @@ public final class Advisor {
     bestOfPool(pool, this::expendableBytes, it -> new Change.Delete(it.uuid()))
         .ifPresent(advice::add);
     return List.copyOf(advice);
+  }
+
+  /// The deletion of the snapshot that frees most of a pool; nothing if none frees much. That of a
+  /// policy is left to its retention.
+  public List<Advice> deleteLargestSnapshot(Pool pool) {
+    return bestOfPool(
+            pool,
+            it -> OwnTags.isOfPolicy(it.tags()) ? 0 : expendableBytes(it),
+            it -> new Change.Delete(it.uuid()))
+        .stream()
+        .toList();
+  }
+
+  /// The deletion of a volume's oldest snapshot that may go: never its newest, nor that of a
+  /// policy.
+  public List<Advice> deleteOldestSnapshot(Volume origin) {
+    return best(
+            inventory.snapshotsOf(origin.uuid()).stream()
+                .filter(it -> !NameResolver.isTrashed(it) && !OwnTags.isOfPolicy(it.tags()))
+                .filter(this::hasNewer),
+            it -> -Objects.requireNonNull(it.createdAt()).toEpochMilli(),
+            it -> new Change.Delete(it.uuid()))
+        .stream()
+        .toList();
   }
 
   /// Leaves out what gains less than a hundredth of the pool.
@@ -260,9 +305,16 @@ public final class Advisor {
     return command == null ? List.of() : List.of(look(command));
   }
 
-  /// A command of Lumeo's that only looks, with the options by which it finds the system.
+  /// A command that only looks. One of Lumeo's gets the options by which it finds the system; any
+  /// other is run on the system's host.
   public Advice look(String command) {
-    return Advice.look(withOptions(command, options));
+    return Advice.look(shell.line(withOptions(command, options)));
+  }
+
+  /// A step for a person to decide. If it ends in a colon and a command of Lumeo's, that gets the
+  /// options by which it finds the system.
+  public Advice manual(String text) {
+    return Advice.manual(text.contains(BEFORE_COMMAND) ? followedBy(text, options) : text);
   }
 
   /// The largest extension up to `moreBytes` that is accepted. Only the planner knows what reserve,
@@ -323,15 +375,21 @@ public final class Advisor {
   }
 
   private static String withOptions(String command, List<String> options) {
-    if (!command.startsWith("lumeo ")) {
-      return command; // a driver's own tool does not know Lumeo's options
-    }
-    return Stream.concat(Stream.of(command), options.stream().map(Words::quoted))
+    // A driver's own tool does not know Lumeo's options.
+    return command.startsWith("lumeo ") ? followedBy(command, options) : command;
+  }
+
+  private static String followedBy(String text, List<String> options) {
+    return Stream.concat(Stream.of(text), options.stream().map(Words::quoted))
         .collect(Collectors.joining(" "));
   }
 
-  private static Advice refused(StorageFailure refusal) {
-    return Advice.manual("It cannot be mended now: %s.".formatted(refusal.getMessage()));
+  /// A planner does not know how its system is addressed, and its commands would reach a namesake
+  /// on this machine. One at the end is completed, and those within the text are left out.
+  private Advice refused(StorageFailure refusal) {
+    var why = HINT.matcher(String.valueOf(refusal.getMessage())).replaceAll("");
+    return manual(
+        "It cannot be mended now: %s".formatted(why.contains(BEFORE_COMMAND) ? why : why + "."));
   }
 
   private Pool poolOf(Volume volume) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -198,6 +199,69 @@ class AdvisorTest {
     says(
         new Advisor(inventory, AdvisorTest::plan, List.of("--dir", "my pool")).extendMetadata(OWN),
         "lumeo pool extend './my pool:own' --metadata 32M");
+  }
+
+  @Test
+  void theToolsOfAnotherHostAreRunThere() {
+    var far = accepting.withShell(new HostShell("me@db1", true)).withSpaces(Map.of());
+    says(
+        List.of(far.look("dmesg | grep -i error"), far.look("lumeo plan list")),
+        "ssh me@db1 'sudo dmesg | grep -i error' # only looks",
+        "lumeo plan list --sudo # only looks");
+  }
+
+  @Test
+  void aRefusalNamesNoCommandThatWouldReachAnotherSystem() {
+    says(
+        refusingWith("it is locked; name its key: lumeo lvm volume unlock vg/data").repair(THIN),
+        "It cannot be mended now: it is locked; name its key: lumeo lvm volume unlock vg/data --sudo");
+    says(
+        refusingWith("it has failed; check it with 'lumeo pool check'; be quick").repair(THIN),
+        "It cannot be mended now: it has failed; be quick.");
+  }
+
+  private static Advisor refusingWith(String why) {
+    return advisor(_ -> {
+      throw new StorageFailure.Refused(why);
+    });
+  }
+
+  @Test
+  void neitherTheNewestSnapshotNorAPolicysNorOneThatIsRefusedIsOfferedForDeletion() {
+    var web = thin("web", null, 0);
+    var volumes =
+        List.of(
+            web,
+            thin("held", "web", 1),
+            thin("hourly", "web", 2).withTags(new TreeSet<>(Set.of("lumeo.policy=hourly"))),
+            thin("large", "web", 4),
+            thin("old", "web", 3),
+            thin("newest", "web", 5));
+    var spaces = new HashMap<String, SnapshotSpace>();
+    for (var name : List.of("held", "hourly", "newest")) {
+      spaces.put(name, new SnapshotSpace(name, 90 * MIB, 0));
+    }
+    spaces.put("large", new SnapshotSpace("large", 30 * MIB, 0));
+    spaces.put("old", new SnapshotSpace("old", 20 * MIB, 0));
+    var advisor =
+        new Advisor(
+                new Inventory(
+                    "here", Instant.EPOCH, List.of(GROUP, THIN), volumes, List.of(), List.of()),
+                change -> {
+                  if (change.equals(new Change.Delete("held"))) {
+                    throw new StorageFailure.Refused("it is held");
+                  }
+                  return plan(change);
+                },
+                List.of())
+            .withSpaces(spaces);
+
+    assertThat(advisor.deleteLargestSnapshot(THIN))
+        .extracting(Advice::change)
+        .containsExactly(new Change.Delete("large"));
+    assertThat(advisor.deleteOldestSnapshot(web))
+        .extracting(Advice::change)
+        .containsExactly(new Change.Delete("old"));
   }
 
   @Test

@@ -253,7 +253,7 @@ class DoctorOnLvmIT {
             assertThat(step.text())
                 .matches(
                     "(lvs|vgs|pvs|lsblk|dmesg|cat|findmnt|pgrep|journalctl|timedatectl|systemctl status|df|losetup --list|wipefs --no-act|dmsetup (status|info)|lumeo plan list)( .*)?");
-        case MANUAL -> assertThat(step.text()).matches("[A-Z].*\\.");
+        case MANUAL -> assertThat(step.text()).matches("[A-Z].*(\\.|: lumeo .*)");
       }
     }
   }

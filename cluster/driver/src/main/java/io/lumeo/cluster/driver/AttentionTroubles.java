@@ -6,6 +6,7 @@ import io.lumeo.cluster.driver.ClusterTroubles.Problem;
 import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.storage.Trouble;
+import io.lumeo.storage.Words;
 import java.util.List;
 import java.util.Optional;
 
@@ -30,32 +31,49 @@ record AttentionTroubles(ClusterStatus status, List<Problem> found) {
       // The figures always show these.
       case NO_MAJORITY, MASTER_SILENT, DATANODE_DOWN, GATEWAY_DOWN, DISK_FAILED, UNREADABLE ->
           Optional.empty();
-      case UNHEARD -> unlessDown(Trouble.NODE_DOWN, object, text);
-      case MAINTENANCE_OVERDUE -> unlessDown(Trouble.FLAG_LEFT_SET, object, text);
+      case UNHEARD ->
+          has(Trouble.NODE_DOWN, object)
+              ? Optional.empty()
+              : alert(Trouble.NODE_DOWN, object, text);
+      case MAINTENANCE_OVERDUE ->
+          has(Trouble.NODE_DOWN, object)
+              ? Optional.empty()
+              : withRemedy(
+                  Trouble.FLAG_LEFT_SET,
+                  object,
+                  text,
+                  "End the maintenance: lumeo cluster maintenance %s --stop"
+                      .formatted(Words.quoted(object)));
       case KEPT_OUT -> insteadOfDown(Trouble.RESTORE_UNFINISHED, object, text);
       case PROTOCOL_CONFLICT -> insteadOfDown(Trouble.NODE_DOWN, object, text);
-      case EXTENTS_FOUND, SEGMENTS_HELD -> alert(Trouble.RESTORE_UNFINISHED, POOL, text);
+      case EXTENTS_FOUND ->
+          withRemedy(
+              Trouble.RESTORE_UNFINISHED, POOL, text, "List the extents: lumeo cluster restore");
+      case SEGMENTS_HELD ->
+          withRemedy(
+              Trouble.RESTORE_UNFINISHED,
+              POOL,
+              text,
+              "Get the files back: lumeo cluster recover-files");
       case LEFT_OPEN -> alert(Trouble.DATA_UNAVAILABLE, POOL, text);
       case CROWDED -> alert(Trouble.REPLICAS_CROWDED, POOL, text);
       case NOT_CODED -> alert(Trouble.CODING_STALLED, POOL, text);
       case NOT_HEALED -> notHealed(text);
       case DISK_FULL ->
-          oneOfMany(
+          withRemedy(
               Trouble.DISK_NEARLY_FULL,
+              POOL,
               text,
               "Delete snapshots, rebalance, or add a disk or a datanode.");
       case ZONES_TOO_FEW ->
-          oneOfMany(
+          withRemedy(
               Trouble.ZONES_TOO_FEW,
+              POOL,
               text,
               "Add machines in other zones, or choose a rule with more parity.");
       case DECOMMISSIONED -> note(object, text);
       case BACKUP_RUNNING -> note(POOL, text);
     };
-  }
-
-  private Optional<Problem> unlessDown(Trouble trouble, String node, String text) {
-    return has(Trouble.NODE_DOWN, node) ? Optional.empty() : alert(trouble, node, text);
   }
 
   /// A node that is refused counts as down, but starting it would not help.
@@ -79,10 +97,12 @@ record AttentionTroubles(ClusterStatus status, List<Problem> found) {
     return found.stream().anyMatch(it -> it.trouble() == trouble && it.object().equals(object));
   }
 
-  /// The lines of one alert are joined, so their common remedy is cut off and said once.
-  private static Optional<Problem> oneOfMany(Trouble trouble, String text, String remedy) {
+  /// Cuts the line's own remedy off. The lines of one alert are joined, and it is to be said once;
+  /// and a master does not know the options by which a command finds its cluster.
+  private static Optional<Problem> withRemedy(
+      Trouble trouble, String object, String text, String remedy) {
     return Optional.of(
-        new Problem(trouble, POOL, text.substring(0, text.lastIndexOf(';')), remedy));
+        new Problem(trouble, object, text.substring(0, text.lastIndexOf(';')), remedy));
   }
 
   private static Optional<Problem> note(String object, String text) {

@@ -31,6 +31,7 @@ import io.lumeo.storage.VolumeParts;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -130,10 +131,15 @@ final class ClusterSystem implements StorageSystem {
   @Override
   public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
     var look = look();
+    var spaces =
+        spaces(look.volumes().values()).stream()
+            .collect(Collectors.toMap(SnapshotSpace::snapshot, space -> space));
     return new CheckResult(
         look.inventory(),
         ClusterTroubles.of(look.status())
-            .symptoms(advisors.apply(look.inventory()), Silences.examine(look.status())));
+            .symptoms(
+                advisors.apply(look.inventory()).withSpaces(spaces),
+                Silences.examine(look.status())));
   }
 
   /// Only of the pool: the figures of volumes change with a scan, and come with the inventory.
@@ -164,7 +170,11 @@ final class ClusterSystem implements StorageSystem {
 
   @Override
   public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
-    return masters.volumes(false).volumes().stream()
+    return spaces(masters.volumes(false).volumes());
+  }
+
+  private static List<SnapshotSpace> spaces(Collection<VolumeInfo> volumes) {
+    return volumes.stream()
         .filter(volume -> volume.snapshot() && volume.uniqueBytes() >= 0)
         .map(volume -> new SnapshotSpace(volume.uuid(), volume.uniqueBytes(), volume.uniqueBytes()))
         .toList();

@@ -1,7 +1,6 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.ClusterStatus;
-import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Symptom;
@@ -22,7 +21,7 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
   /// One thing that is wrong.
   ///
   /// @param object a node or disk, or the pool
-  /// @param remedy a sentence; null if the detail says what to do
+  /// @param remedy a sentence, which may end in a command; null if the detail says what to do
   /// @param isNote whether it is mild, of a trouble that has that step
   record Problem(
       Trouble trouble, String object, String detail, @Nullable String remedy, boolean isNote) {
@@ -75,13 +74,17 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
     for (var problem : findings(silences)) {
       var advice =
           Stream.concat(
-                  Stream.ofNullable(problem.remedy()).map(Advice::manual),
+                  Stream.ofNullable(problem.remedy()).map(advisor::manual),
                   Stream.of(advisor.look("lumeo cluster status")))
               .toList();
       if (problem.trouble() == Trouble.DISK_NEARLY_FULL) {
         // As a symptom of the pool it is one alert with those of the pool's own fill.
         var pool = advisor.inventory().pool(status.uuid()).orElseThrow();
-        symptoms.add(problem.trouble(), pool, problem.detail(), advice);
+        symptoms.add(
+            problem.trouble(),
+            pool,
+            problem.detail(),
+            Stream.concat(advisor.deleteLargestSnapshot(pool).stream(), advice.stream()).toList());
       } else {
         symptoms.add(
             problem.trouble(), problem.object(), problem.isNote(), problem.detail(), advice);

@@ -136,6 +136,24 @@ class ClusterTroublesTest {
   }
 
   @Test
+  void theCommandsOfTheMastersGetTheOptionsThatFindTheCluster() {
+    var status = status(OVERDUE, Attention.EXTENTS_FOUND.line(2), Attention.SEGMENTS_HELD.line(2));
+    var inventory =
+        new ClusterInventory(status).of("c", new Volumes(List.of(), 1, false), Instant.EPOCH);
+    var advisor = new Advisor(inventory, _ -> fail("nothing is planned"), List.of("--host", "c"));
+
+    var symptoms = ClusterTroubles.of(status).symptoms(advisor, silences);
+
+    assertThat(symptoms).noneMatch(symptom -> symptom.detail().contains("lumeo"));
+    assertThat(symptoms)
+        .map(symptom -> symptom.advice().getFirst().line())
+        .containsExactly(
+            "End the maintenance: lumeo cluster maintenance d1 --stop --host c",
+            "List the extents: lumeo cluster restore --host c",
+            "Get the files back: lumeo cluster recover-files --host c");
+  }
+
+  @Test
   void noKindOfLineIsTakenForAnother() {
     for (var kind : Attention.values()) {
       assertThat(Attention.read(kind.line(1, 2, 3, 4, 5)).map(Attention.Line::kind)).contains(kind);

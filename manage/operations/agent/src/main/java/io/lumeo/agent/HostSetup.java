@@ -50,12 +50,13 @@ public record HostSetup(
   /// @param options by which a command finds this host; one that has a folder is found by that
   public Advisor advisor(Inventory inventory, List<String> options) {
     return new Advisor(
-        inventory,
-        system::preview,
-        settings
-            .location()
-            .directory()
-            .map(folder -> List.of("--dir", folder.toString()))
-            .orElse(options));
+            inventory,
+            system::preview,
+            settings
+                .location()
+                .directory()
+                .map(folder -> List.of("--dir", folder.toString()))
+                .orElse(options))
+        .withShell(settings.location().shell());
   }
 }

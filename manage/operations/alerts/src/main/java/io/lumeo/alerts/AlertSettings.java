@@ -1,5 +1,6 @@
 package io.lumeo.alerts;
 
+import io.lumeo.storage.HostShell;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -11,12 +12,24 @@ import java.util.stream.Stream;
 /// @param repeatAfter after how long a firing alert is told of again, at least a minute
 /// @param groupFor after a message, how long the next one waits for more to tell, at least 0;
 ///   critical alerts do not wait
+/// @param shells how the tools of hosts are run, by their names; on this machine for any other
 public record AlertSettings(
     List<Rule> rules,
     List<Silence> silences,
     Routes routes,
     Duration repeatAfter,
-    Duration groupFor) {
+    Duration groupFor,
+    Map<String, HostShell> shells) {
+
+  /// For hosts whose tools are run on this machine.
+  public AlertSettings(
+      List<Rule> rules,
+      List<Silence> silences,
+      Routes routes,
+      Duration repeatAfter,
+      Duration groupFor) {
+    this(rules, silences, routes, repeatAfter, groupFor, Map.of());
+  }
 
   /// Which channels get which alerts, by name.
   ///
@@ -33,6 +46,7 @@ public record AlertSettings(
   public AlertSettings {
     rules = List.copyOf(rules);
     silences = List.copyOf(silences);
+    shells = Map.copyOf(shells);
     var names = new HashSet<String>();
     for (var rule : rules) {
       if (!names.add(rule.name())) {
@@ -54,12 +68,22 @@ public record AlertSettings(
 
   /// The same with other rules.
   public AlertSettings withRules(List<Rule> others) {
-    return new AlertSettings(others, silences, routes, repeatAfter, groupFor);
+    return new AlertSettings(others, silences, routes, repeatAfter, groupFor, shells);
+  }
+
+  /// The same with other shells.
+  public AlertSettings withShells(Map<String, HostShell> others) {
+    return new AlertSettings(rules, silences, routes, repeatAfter, groupFor, others);
+  }
+
+  /// How the tools of an alert's host are run.
+  HostShell shellOf(Alert alert) {
+    return shells.getOrDefault(alert.system(), HostShell.LOCAL);
   }
 
   /// The same with these silences too.
   AlertSettings withSilences(List<Silence> more) {
     var all = Stream.concat(silences.stream(), more.stream()).toList();
-    return new AlertSettings(rules, all, routes, repeatAfter, groupFor);
+    return new AlertSettings(rules, all, routes, repeatAfter, groupFor, shells);
   }
 }

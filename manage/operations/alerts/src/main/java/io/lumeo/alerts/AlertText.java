@@ -4,6 +4,7 @@ import static io.lumeo.storage.Words.quoted;
 import static java.time.temporal.ChronoUnit.MINUTES;
 
 import io.lumeo.storage.Advice;
+import io.lumeo.storage.HostShell;
 import java.time.Instant;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -27,12 +28,14 @@ public record AlertText(String title, String meaning, List<String> next) {
     next = next.stream().map(Words::oneLine).toList();
   }
 
+  /// @param shell of the alert's host
   /// @param now what a time to come is counted from
-  static AlertText of(Rule rule, Alert alert, Instant now) {
+  static AlertText of(Rule rule, Alert alert, HostShell shell, Instant now) {
     return new AlertText(
         Words.fill(title(rule, alert), name -> place(rule, alert, name)),
         rule.meaning() + date(rule, alert, now) + because(alert),
-        Stream.concat(alert.advice().stream().map(Advice::line), steps(rule, alert)).toList());
+        Stream.concat(alert.advice().stream().map(Advice::line), steps(rule, alert, shell))
+            .toList());
   }
 
   /// Leaves the group out of `{vg}/{pool}` if the pool has none.
@@ -57,10 +60,13 @@ public record AlertText(String title, String meaning, List<String> next) {
         && (!Double.isFinite(alert.value()) || rule.isBurstOver(alert.labels(), alert.value()));
   }
 
-  private static Stream<String> steps(Rule rule, Alert alert) {
+  private static Stream<String> steps(Rule rule, Alert alert, HostShell shell) {
     return rule.next().stream()
         .map(step -> withoutMissingGroup(step, alert))
-        .map(step -> Words.fill(step, name -> quoted(alert.labels().getOrDefault(name, ""))));
+        .map(step -> Words.fill(step, name -> quoted(alert.labels().getOrDefault(name, ""))))
+        .map(Advice::ofLine)
+        .map(step -> step.kind() == Advice.Kind.LOOK ? Advice.look(shell.line(step.text())) : step)
+        .map(Advice::line);
   }
 
   /// The predicted date, for a rule on the time left: a message may be read much later.

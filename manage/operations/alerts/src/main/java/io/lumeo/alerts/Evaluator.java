@@ -81,7 +81,9 @@ public final class Evaluator {
   public static List<KnownAlert> once(
       List<Observation> observations, Advisor advisor, List<Rule> rules, Instant now) {
     var atOnce = rules.stream().map(rule -> rule.withHold(Duration.ZERO)).toList();
-    var evaluator = new Evaluator(AlertSettings.defaults().withRules(atOnce), now);
+    var shells = Map.of(advisor.inventory().system(), advisor.shell());
+    var evaluator =
+        new Evaluator(AlertSettings.defaults().withRules(atOnce).withShells(shells), now);
     var alerts =
         evaluator
             .evaluate(AlertState.empty(), observations, new Remedies(_ -> Optional.of(advisor)))
@@ -373,7 +375,10 @@ public final class Evaluator {
 
   private Notice notice(Notice.Kind kind, Alert alert, Severity severity) {
     var rule = rules.get(alert.rule());
-    var text = rule == null ? AlertText.retired(alert) : AlertText.of(rule, alert, now);
+    var text =
+        rule == null
+            ? AlertText.retired(alert)
+            : AlertText.of(rule, alert, settings.shellOf(alert), now);
     var begun = alert.firings().isEmpty() ? alert.changedAt() : alert.firings().getLast();
     var ended = kind == Notice.Kind.RESOLVED ? alert.changedAt() : null;
     return new Notice(kind, alert, severity, text, begun, ended);

@@ -661,7 +661,7 @@ public final class Rules {
                   "The record of what was done is broken, or cannot be written",
                   "Where it was changed, cut or put together anew, nobody can rely on it; while it cannot be written, nothing is changed on any host.",
                   look("lumeo audit verify"),
-                  look("df -h /var/log/lumeo"));
+                  "See whether the disk that holds the record is full.");
       case CHANNEL_FAILING ->
           new Row(new Gauge(Metric.ALERT_CHANNEL_FAILING), FLAG)
               .above(warning(1))
@@ -669,7 +669,8 @@ public final class Rules {
               .says(
                   "Channel {channel} takes no messages",
                   "Whoever listens there hears of no trouble.",
-                  look("journalctl -u lumeo-agent -n 50"),
+                  look("lumeo audit list --verb message.deliver"),
+                  "That lists the messages that were given up, and why.",
                   "Test the channel once it is mended.");
     };
   }

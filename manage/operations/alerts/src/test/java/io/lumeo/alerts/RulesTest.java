@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.alerts.Measure.Gauge;
 import io.lumeo.alerts.Rule.Step;
+import io.lumeo.storage.HostShell;
 import io.lumeo.storage.Trouble;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
@@ -54,7 +55,7 @@ class RulesTest {
     var alert =
         Alert.unseen("PoolFillingFast", labels, NOW)
             .seen(Observation.of("", labels, Double.POSITIVE_INFINITY));
-    assertThat(AlertText.of(rule("PoolFillingFast"), alert, NOW).title())
+    assertThat(AlertText.of(rule("PoolFillingFast"), alert, HostShell.LOCAL, NOW).title())
         .isEqualTo("Pool vg0/thin on db1 was filling, and has stopped");
   }
 
@@ -63,7 +64,8 @@ class RulesTest {
     var labels = new TreeMap<>(Map.of("host", "db1", "vg", "vg0", "pool", "thin"));
     var alert =
         Alert.unseen("PoolFillingFast", labels, NOW).seen(Observation.of("", labels, 0.315));
-    assertThat(AlertText.of(rule("PoolFillingFast"), alert, NOW).title()).contains("full in 1 s ");
+    assertThat(AlertText.of(rule("PoolFillingFast"), alert, HostShell.LOCAL, NOW).title())
+        .contains("full in 1 s ");
   }
 
   @Test
@@ -110,12 +112,12 @@ class RulesTest {
   void aPoolWithoutAGroupIsNamedWithoutOne() {
     var labels = new TreeMap<>(Map.of("host", "local", "vg", "", "pool", "pool"));
     var alert = Samples.alert("PoolDataFull", labels, 0.914, NOW);
-    var text = AlertText.of(rule("PoolDataFull"), alert, NOW);
+    var text = AlertText.of(rule("PoolDataFull"), alert, HostShell.LOCAL, NOW);
     assertThat(text.title()).isEqualTo("Data of the pool on local is 91.4 % full");
-    assertThat(AlertText.of(rule("PoolReadOnly"), alert, NOW).next())
+    assertThat(AlertText.of(rule("PoolReadOnly"), alert, HostShell.LOCAL, NOW).next())
         .isNotEmpty()
         .noneMatch(step -> step.contains("lvs"));
-    assertThat(AlertText.of(rule("PoolFullSoon"), alert, NOW).next())
+    assertThat(AlertText.of(rule("PoolFullSoon"), alert, HostShell.LOCAL, NOW).next())
         .contains("lumeo forecast pool --host local # only looks");
   }
 
@@ -123,9 +125,9 @@ class RulesTest {
   void aTitleUsesTheWordOfTheDriver() {
     var labels = new TreeMap<>(Map.of("host", "rack", "vg", "", "pool", "upper"));
     var alert = Samples.alert("PoolDataFull", labels, 0.9, NOW).advised("shelf", List.of());
-    assertThat(AlertText.of(rule("PoolDataFull"), alert, NOW).title())
+    assertThat(AlertText.of(rule("PoolDataFull"), alert, HostShell.LOCAL, NOW).title())
         .isEqualTo("Data of shelf upper on rack is 90 % full");
-    assertThat(AlertText.of(rule("PoolFailed"), alert, NOW).title())
+    assertThat(AlertText.of(rule("PoolFailed"), alert, HostShell.LOCAL, NOW).title())
         .isEqualTo("Shelf upper on rack has failed");
   }
 
@@ -163,10 +165,11 @@ class RulesTest {
         AlertText.of(
             rule("PoolDataFull"),
             alert.seen(Observation.of("", labels, 0.914).because("it is\nso")),
+            HostShell.LOCAL,
             NOW);
     assertThat(text.title()).isEqualTo("Data of pool vg0/p; rm -rf '/' on db?1 is 91.4 % full");
     assertThat(text.meaning()).endsWith("look as if they had room. Why: it is?so.");
-    assertThat(AlertText.of(rule("PoolFullSoon"), alert, NOW).next())
+    assertThat(AlertText.of(rule("PoolFullSoon"), alert, HostShell.LOCAL, NOW).next())
         .contains("lumeo forecast vg0/'p; rm -rf '\\''/'\\''' --host 'db?1' # only looks");
   }
 

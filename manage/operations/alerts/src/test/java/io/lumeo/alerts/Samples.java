@@ -2,6 +2,7 @@ package io.lumeo.alerts;
 
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.HostShell;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Trouble;
@@ -50,7 +51,7 @@ final class Samples {
         kind,
         alert,
         Severity.CRITICAL,
-        AlertText.of(rule, alert.advised("", List.of(extension)), AT),
+        AlertText.of(rule, alert.advised("", List.of(extension)), HostShell.LOCAL, AT),
         AT.minusSeconds(90),
         kind == Notice.Kind.RESOLVED ? AT : null);
   }

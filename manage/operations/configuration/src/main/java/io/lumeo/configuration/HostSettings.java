@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.storage.HostShell;
 import io.lumeo.storage.StorageDriver;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,6 +58,11 @@ public record HostSettings(String name, Location location) {
     default Optional<Path> directory() {
       return Optional.empty();
     }
+
+    /// How a person runs a program on the machine that has it.
+    default HostShell shell() {
+      return HostShell.LOCAL;
+    }
   }
 
   /// The volume groups of this machine.
@@ -104,6 +110,11 @@ public record HostSettings(String name, Location location) {
     @Override
     public String where() {
       return destination;
+    }
+
+    @Override
+    public HostShell shell() {
+      return new HostShell(destination, sudo);
     }
   }
 

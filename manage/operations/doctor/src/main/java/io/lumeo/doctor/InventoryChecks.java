@@ -1,6 +1,5 @@
 package io.lumeo.doctor;
 
-import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
 
 import io.lumeo.policies.Admission;
@@ -66,9 +65,9 @@ record InventoryChecks(Advisor advisor, Symptoms symptoms) {
           Trouble.SNAPSHOTS_REFUSED,
           pool,
           refused.reason(),
-          refused.reason().contains("metadata")
-              ? advisor.extendMetadata(pool)
-              : advisor.extendData(pool));
+          SnapshotAdmission.isDataOverThreshold(pool)
+              ? advisor.extendData(pool)
+              : advisor.extendMetadata(pool));
     }
   }
 
@@ -121,7 +120,7 @@ record InventoryChecks(Advisor advisor, Symptoms symptoms) {
           Trouble.SNAPSHOT_FROM_THE_FUTURE,
           snapshot,
           "snapshot %s was made at %s, which is to come".formatted(name(snapshot), created),
-          List.of(look("timedatectl")));
+          List.of(advisor.look("timedatectl")));
     } else if (age.compareTo(classic ? CLASSIC_SNAPSHOT_AGE : THIN_SNAPSHOT_AGE) > 0
         && state != Health.State.INVALID
         && state != Health.State.FAILED) {

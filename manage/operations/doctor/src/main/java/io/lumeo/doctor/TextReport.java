@@ -4,6 +4,7 @@ import io.lumeo.alerts.Severity;
 import io.lumeo.storage.Advice;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// An examination as text: worst first, each finding with its consequence and fix.
@@ -19,6 +20,8 @@ public final class TextReport {
   private static final int WIDTH = 100;
   private static final String INDENT = "    ";
 
+  private static final Pattern ENDS_IN_COMMAND = Pattern.compile("(.+:) ([a-z][\\w-]* .*[^.])");
+
   private TextReport() {}
 
   /// The lines, without ends of line.
@@ -29,7 +32,7 @@ public final class TextReport {
       wrap(finding.consequence()).forEach(line -> lines.add(INDENT + line));
       for (var advice : finding.advice()) {
         if (advice.kind() == Advice.Kind.MANUAL) {
-          wrap(advice.line()).forEach(line -> lines.add(INDENT + line));
+          manual(advice.line()).forEach(line -> lines.add(INDENT + line));
         } else {
           lines.add(INDENT + "$ " + advice.line());
         }
@@ -53,6 +56,14 @@ public final class TextReport {
 
   private static String count(long count, String what) {
     return count == 1 ? "1 " + what : count + " " + what + "s";
+  }
+
+  /// A command at the end gets a line of its own: wrapped, it could not be pasted.
+  private static List<String> manual(String step) {
+    var parts = ENDS_IN_COMMAND.matcher(step);
+    return parts.matches()
+        ? Stream.concat(wrap(parts.group(1)).stream(), Stream.of("$ " + parts.group(2))).toList()
+        : wrap(step);
   }
 
   private static List<String> wrap(String sentence) {

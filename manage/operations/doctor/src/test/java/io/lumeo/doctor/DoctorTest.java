@@ -15,13 +15,17 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.Severity;
+import io.lumeo.storage.Advice;
 import io.lumeo.storage.Health;
+import io.lumeo.storage.HostShell;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.TreeSet;
@@ -85,6 +89,41 @@ class DoctorTest {
     assertThat(finding.problem() + finding.consequence()).contains(row.problem());
     assertThat(finding.consequence()).isNotBlank();
     assertThat(SampleHost.changes(finding)).isEqualTo(row.commands());
+  }
+
+  @Test
+  void whatLooksAtAnotherHostIsRunThere() {
+    var shell = new HostShell("db1", false);
+    assertThat(rows())
+        .flatMap(row -> {
+          var host = new SampleHost();
+          row.ill().make(host);
+          return host.examine(Rules.defaults(), shell).findings();
+        })
+        .flatMap(Finding::advice)
+        .filteredOn(advice -> advice.kind() == Advice.Kind.LOOK)
+        .map(Advice::text)
+        .anyMatch(command -> command.startsWith("ssh db1 'pvs -o+pv_missing"))
+        .allMatch(command -> command.startsWith("ssh db1 ") || command.startsWith("lumeo "));
+  }
+
+  @Test
+  void whatIsToBeExtendedDoesNotDependOnTheNameOfThePool() {
+    var host = new SampleHost().poolData(0.75).pool(it -> Records.with(it, "name", "metadata0"));
+    assertThat(host.examine().findings())
+        .filteredOn(finding -> finding.trouble() == Trouble.SNAPSHOTS_REFUSED)
+        .flatMap(SampleHost::changes)
+        .containsExactly("lumeo pool extend vg/metadata0 --data 48G");
+  }
+
+  @Test
+  void aCommandAtTheEndOfASentenceIsNotWrapped() {
+    var command = "lumeo cluster recover-files --config /" + "long".repeat(30);
+    var advice = List.of(Advice.manual("Get them back: " + command));
+    var finding = new Finding(WARNING, Trouble.RESTORE_UNFINISHED, "c", "kept", "So.", advice);
+    assertThat(TextReport.lines(new Examination("c", Instant.EPOCH, List.of(finding), List.of())))
+        .map(String::strip)
+        .containsSequence("Get them back:", "$ " + command);
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.lumeo.storage.Advisor;
 import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
+import io.lumeo.storage.HostShell;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
@@ -378,7 +379,11 @@ final class SampleHost {
   }
 
   Examination examine(List<Rule> rules) {
-    var advisor = accepting(inventory());
+    return examine(rules, HostShell.LOCAL);
+  }
+
+  Examination examine(List<Rule> rules, HostShell shell) {
+    var advisor = accepting(inventory()).withShell(shell);
     return Doctor.examine(lvm.diagnose(advisor), advisor, rules);
   }
 

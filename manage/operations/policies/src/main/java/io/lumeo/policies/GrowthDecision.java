@@ -28,7 +28,7 @@ public sealed interface GrowthDecision {
   ///
   /// @param missingBytes what would have to be free in the group in addition; 0 when space is not
   ///   what is missing
-  /// @param help what would help, one sentence each
+  /// @param help what would help, one sentence each; no commands, which would lack their system
   record Blocked(long missingBytes, String reason, List<String> help) implements GrowthDecision {}
 
   /// The storage system extends it itself.

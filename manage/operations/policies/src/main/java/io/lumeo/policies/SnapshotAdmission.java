@@ -29,16 +29,15 @@ public final class SnapshotAdmission {
   public static Admission thin(Pool pool) {
     if (blocksChanges(pool.health())) {
       return new Refused(
-          "pool %s takes no new snapshot: %s".formatted(pool.name(), pool.health().reason()),
+          "pool %s takes no new snapshot: %s".formatted(pool.name(), pool.health().problem()),
           List.of("bring the pool back to writing first"));
     }
     var limits = pool.traits().snapshotLimits();
     if (limits == null) {
       return new Admitted();
     }
-    var self = pool.selfExtension();
-    var threshold = self == null ? 100 : self.thresholdPercent();
-    if (isOver(pool.data(), threshold)) {
+    var threshold = thresholdPercent(pool);
+    if (isDataOverThreshold(pool)) {
       return overThreshold("data", pool, pool.data(), threshold, limits.enforcer());
     }
     var metadata = pool.metadata();
@@ -61,6 +60,16 @@ public final class SnapshotAdmission {
           List.of("extend the pool's metadata", "delete snapshots"));
     }
     return new Admitted();
+  }
+
+  /// Whether it is for its data, not its metadata, that [#thin] refuses a pool which takes writes.
+  public static boolean isDataOverThreshold(Pool pool) {
+    return isOver(pool.data(), thresholdPercent(pool));
+  }
+
+  private static int thresholdPercent(Pool pool) {
+    var self = pool.selfExtension();
+    return self == null ? 100 : self.thresholdPercent();
   }
 
   private static boolean blocksChanges(Health health) {

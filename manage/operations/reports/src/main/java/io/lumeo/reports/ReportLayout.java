@@ -332,7 +332,7 @@ final class ReportLayout {
             .toLowerCase(Locale.ROOT)
             .replace('_', ' ');
     return new Text(
-        health.reason().isEmpty() ? word : word + ": " + health.reason(),
+        health.reason().isEmpty() ? word : word + ": " + health.problem(),
         status == Status.OK && !health.isOk() ? Style.WARN : Style.of(status));
   }
 }

@@ -7,6 +7,7 @@ import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rule.Step;
 import io.lumeo.alerts.Severity;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.MonitorSettings;
 import io.lumeo.configuration.Selector;
 import io.lumeo.storage.Inventory;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 
 /// Applies to the alert rules the limits that are set outside `alerts`: in `monitors` and in the
 /// policies. Pure.
@@ -34,7 +36,10 @@ final class AlertMapping {
         configuration.alerts().rules().stream()
             .map(rule -> withLimits(rule, configuration, inventories).withCommandOptions(options))
             .toList();
-    return configuration.alerts().withRules(rules);
+    var shells =
+        configuration.hosts().stream()
+            .collect(Collectors.toMap(HostSettings::name, host -> host.location().shell()));
+    return configuration.alerts().withRules(rules).withShells(shells);
   }
 
   /// The performance limits of a volume.

@@ -9,6 +9,7 @@ import io.lumeo.alerts.Rule.Step;
 import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.Severity;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.storage.HostShell;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -176,6 +177,13 @@ class AlertMappingTest {
         .filteredOn(step -> step.startsWith("lumeo "))
         .isNotEmpty()
         .allMatch(step -> step.endsWith(" --config '/srv/my pool/lumeo.yaml' # only looks"));
+  }
+
+  @Test
+  void theToolsOfAHostAreRunWhereItIs() {
+    var far = Configured.by("hosts: [{name: db1, kind: lvm, ssh: me@db1, sudo: true}]");
+    assertThat(AlertMapping.settings(far, List.of()).shells())
+        .isEqualTo(Map.of("db1", new HostShell("me@db1", true)));
   }
 
   private static AlertSettings settings(String yaml) {
