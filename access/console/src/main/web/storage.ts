@@ -69,6 +69,13 @@ export function commandOn(system: Pick<System, 'where' | 'commandOptions'>, line
   return isFolder(system) ? line : [line, ...system.commandOptions.map(quoted)].join(' ');
 }
 
+/** QEMU's option for a volume, as `lumeo volume export` prints it. A guest of a cluster waits for another gateway. */
+export function driveOf(endpoint: string, { isReadOnly }: Pick<Volume, 'isReadOnly'>, system: Pick<System, 'capabilities'>): string {
+  const failsOver = endpoint.startsWith('nbd') && system.capabilities.includes('nodes');
+  const file = `file=${endpoint.replaceAll(',', ',,')}${failsOver ? ',file.reconnect-delay=600' : ''}`;
+  return `-drive ${quoted(`${file},format=raw,if=virtio,${isReadOnly ? 'readonly=on' : 'discard=unmap'}`)}`;
+}
+
 export function isFolder({ where }: Pick<System, 'where'>): boolean {
   return where.startsWith('/');
 }

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { addressOf, commandOn, levelOf } from '../../main/web/storage.ts';
+import { addressOf, commandOn, driveOf, levelOf } from '../../main/web/storage.ts';
 
 vi.mock('../../main/web/router.tsx', () => ({})); // it needs a window
 
@@ -13,6 +13,17 @@ test('a command names the configuration that gives a system its name', () => {
   const commandOptions = ['--config', '/srv/my lumeo.yaml'];
   expect(commandOn({ where: 'lumeofs', commandOptions }, 'lumeo ls east:')).toBe("lumeo ls east: --config '/srv/my lumeo.yaml'");
   expect(commandOn({ where: '/srv/pool', commandOptions }, 'lumeo ls /srv/pool:')).toBe('lumeo ls /srv/pool:');
+});
+
+test("QEMU's option is that of 'lumeo volume export'", () => {
+  const cluster = { capabilities: ['nodes'] };
+  expect(driveOf('nbd://a/db', { isReadOnly: false }, cluster)).toBe(
+    '-drive file=nbd://a/db,file.reconnect-delay=600,format=raw,if=virtio,discard=unmap',
+  );
+  expect(driveOf('rbd:rbd/a,b@monday', { isReadOnly: true }, cluster)).toBe('-drive file=rbd:rbd/a,,b@monday,format=raw,if=virtio,readonly=on');
+  expect(driveOf('nbd+unix:///db?socket=/s', { isReadOnly: false }, { capabilities: [] })).toBe(
+    "-drive 'file=nbd+unix:///db?socket=/s,format=raw,if=virtio,discard=unmap'",
+  );
 });
 
 test('a bar changes its colour at the thresholds of the alerts', () => {

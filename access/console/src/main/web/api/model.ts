@@ -175,6 +175,7 @@ export interface VolumeOption {
 /** A volume or a snapshot. */
 export interface Volume extends StorageObject {
   isSnapshot: boolean;
+  isReadOnly: boolean;
   pool: string;
   poolUuid: string;
   origin: string | null;

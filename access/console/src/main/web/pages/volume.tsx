@@ -13,7 +13,7 @@ import { Empty, Loaded, Page, Section } from '../parts/page.tsx';
 import { Bar, Command, Fact, Facts, Filled, Status, Tags, Time } from '../parts/small.tsx';
 import { Link, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
-import { addressOf, at, commandOn, find, isFolder, pageOf, quoted, useStorage, useSystem } from '../storage.ts';
+import { addressOf, at, commandOn, driveOf, find, isFolder, pageOf, useStorage, useSystem } from '../storage.ts';
 import { useWords } from '../words/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { Clone, Delete, GrowVolume, Rename, RollBack, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot } from './changes.tsx';
@@ -183,7 +183,7 @@ function Access({ volume, system }: Of & { system: System }) {
         </Fact>
         {endpoint && (
           <Fact name="QEMU">
-            <Command text={`-drive ${quoted(`file=${endpoint.replaceAll(',', ',,')},format=raw,if=virtio,discard=unmap`)}`} />
+            <Command text={driveOf(endpoint, volume, system)} />
           </Fact>
         )}
         {isFolder(system) && (
