@@ -9,6 +9,7 @@ import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.configuration.ServerSettings;
 import io.lumeo.rest.client.ServerClient;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,10 +50,18 @@ final class LoginCommand implements Callable<Integer> {
         ServerClient.find(folder)
             .orElseThrow(() ->
                 new StorageException.NotFound(
-                    "no server runs in %s; name its folder, or start one with 'lumeo up'"
-                        .formatted(folder)));
+                    "no server runs in %s; name its folder, or %s"
+                        .formatted(folder, howToStart(folder))));
     console.out().println(server.signInLink());
     return ExitCode.OK.code();
+  }
+
+  /// `lumeo up` makes a pool where it finds none.
+  private static String howToStart(Path folder) {
+    if (PoolLocation.holdsPool(folder)) {
+      return "start one with 'lumeo up %s'".formatted(Words.quoted(folder.toString()));
+    }
+    return Files.exists(folder) ? "start its server" : "make a pool with 'lumeo up'";
   }
 
   /// `lumeo serve` keeps its token with its pool, or with its state if it serves no pool.

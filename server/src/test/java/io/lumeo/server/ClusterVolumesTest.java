@@ -85,6 +85,27 @@ class ClusterVolumesTest {
   }
 
   @Test
+  void mountAndExtentsResolveTheWholeAddress() {
+    cluster.lumeo("volume create db 8M");
+    cluster.lumeo("volume create web 8M");
+    cluster.lumeo("snapshot create db@monday");
+
+    assertThat(cluster.run("volume mount db@latest DIR --dry-run").output())
+        .contains("mount 'monday'");
+    for (var wrong : List.of("web@monday", "db@web", "elsewhere/db")) {
+      assertThat(cluster.refused(ExitCode.NOT_FOUND, "volume mount %s DIR -n".formatted(wrong)))
+          .contains(wrong);
+      assertThat(cluster.refused(ExitCode.NOT_FOUND, "volume umount " + wrong)).contains(wrong);
+    }
+    var gateway = cluster.nodes().nbdSocket(1).getParent();
+    var blind = LumeoInProcess.run("volume mount db@monday DIR -n --dir " + gateway, folder);
+    assertThat(blind.exitCode()).isEqualTo(ExitCode.USAGE.code());
+    assertThat(blind.output()).contains("cannot be looked up");
+    var extents = LumeoInProcess.run("cluster extents DIR/c:db@latest", folder);
+    assertThat(extents.exitCode()).as(extents.output()).isZero();
+  }
+
+  @Test
   void theDoctorsCommandsRunOutsideTheClustersFolder() throws Exception {
     cluster.lumeo("volume create old 8M");
     cluster.apply(new Change.Trash(cluster.volume("old").uuid(), Duration.ZERO));

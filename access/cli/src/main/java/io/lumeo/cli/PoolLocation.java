@@ -125,6 +125,16 @@ public class PoolLocation {
     isDefault = false;
   }
 
+  /// The options by which the name of a system is looked up.
+  ///
+  /// @param configuration null for the usual one
+  public SystemOptions systemOptions(@Nullable Path configuration) {
+    var options = new SystemOptions();
+    options.directory = isDefault ? null : directory;
+    options.configuration = configuration;
+    return options;
+  }
+
   /// What a command for people to paste needs after it to find the same folder.
   public String directoryOption() {
     return directory == null || isDefault ? "" : " --dir " + Words.quoted(directory.toString());

@@ -37,7 +37,7 @@ final class PoolInventory {
           null,
           SnapshotNames.PLAIN,
           new PoolRemedies(
-              Map.of("activate", "lumeo up"),
+              Map.of("activate", "lumeo up {value}"),
               "Stop who has the pool open; its check says how to go on.",
               "lumeo pool check",
               "Make room on the file system that holds the files of {name}."));

@@ -4,7 +4,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The advice that only a pool's driver can give. In all texts `{name}` stands for the pool or
-/// volume, and in commands `{value}` for the new size, the devices or the task.
+/// volume, and in commands `{value}` for the new size, the devices or the task; in `activate`, for
+/// the folder or the files of the system.
 ///
 /// @param commands [Change#kind] → the driver's own command line, used instead of the shared one
 /// @param check how to get the pool's metadata checked, as a sentence

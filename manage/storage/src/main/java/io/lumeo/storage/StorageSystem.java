@@ -12,8 +12,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// One machine's storage of one kind: the LVM of a host, or Lumeo's own pools. What looks after
-/// storage asks a system what it is [capable][Capability] of, never what kind it is.
+/// Pools and volumes behind one driver: a Lumeo pool, a host's LVM, a LumeoFS or Ceph cluster, or
+/// whatever a [StorageDriver] opens. What looks after storage asks a system what it is
+/// [capable][Capability] of, never what kind it is.
 ///
 /// Implementations are safe for use by several threads; changes to one pool run one at a time.
 public interface StorageSystem {

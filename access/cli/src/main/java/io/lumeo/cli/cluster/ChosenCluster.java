@@ -8,10 +8,14 @@ import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.cli.storage.StorageSystems.Target;
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterDriver;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,8 +55,36 @@ record ChosenCluster(
           "there are several clusters; name one with --host: "
               + String.join(", ", clusters.stream().map(Target::prefix).toList()));
     }
+    return of(first);
+  }
+
+  /// The one that an address names; without a SYSTEM, as above.
+  static ChosenCluster of(
+      ClusterOptions options, Address address, StorageSystems systems, Console console)
+      throws StorageFailure, IOException {
+    if (address.system().isEmpty()) {
+      return of(options, systems, console);
+    }
+    if (options.credentials != null) {
+      throw new StorageFailure.InvalidArgument(
+          "%s and --credentials each name a cluster; give only one of them"
+              .formatted(address.quoted()));
+    }
+    return of(systems.locate(new SystemOptions(options), address.system()));
+  }
+
+  private static ChosenCluster of(Target target) throws StorageFailure {
     return new ChosenCluster(
-        first.reader(), ClusterAdministration.of(first.reader()), Optional.of(first));
+        target.reader(), ClusterAdministration.of(target.reader()), Optional.of(target));
+  }
+
+  /// Looks up its volumes and snapshots, also by a time: `db@latest`.
+  NameResolver names() throws StorageFailure {
+    var outline = system.outline();
+    return target.isPresent()
+        ? target.get().names(outline)
+        : new NameResolver(outline)
+            .selectingByTime(() -> ZonedDateTime.now(ZoneId.systemDefault()));
   }
 
   /// Makes a change and records it, under the verb that REST has for it.

@@ -13,6 +13,7 @@ import io.lumeo.cluster.files.FileRecovery;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
@@ -102,11 +103,13 @@ public final class ClusterCommands {
       description = "Lists the extents of a volume or snapshot, with their costs and replicas.")
   void extents(
       @Mixin ClusterOptions options,
-      @Parameters(paramLabel = "VOLUME", description = "The name of a volume or snapshot.")
-          String volume)
+      @Parameters(
+              paramLabel = "VOLUME",
+              description = "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT].")
+          Address volume)
       throws StorageFailure, IOException {
-    var cluster = cluster(options);
-    var uuid = new NameResolver(cluster.system().outline()).volumeOrSnapshot(volume).uuid();
+    var cluster = ChosenCluster.of(options, volume, systems, console);
+    var uuid = cluster.names().volumeOrSnapshot(volume.path()).uuid();
     printer(options).list(cluster.administration().extents(uuid), ClusterText.EXTENTS);
   }
 
@@ -118,8 +121,10 @@ public final class ClusterCommands {
       })
   void salvage(
       @Mixin ClusterOptions options,
-      @Parameters(paramLabel = "VOLUME", description = "The name of a volume that is not in use.")
-          String volume,
+      @Parameters(
+              paramLabel = "VOLUME",
+              description = "A volume that is not in use: [SYSTEM:]VOLUME.")
+          Address volume,
       @Option(
               names = "--discard",
               description =
@@ -130,8 +135,9 @@ public final class ClusterCommands {
               description = "Do it without asking.")
           boolean yes)
       throws StorageFailure, IOException {
-    var cluster = cluster(options);
-    var uuid = new NameResolver(cluster.system().outline()).volumeOrSnapshot(volume).uuid();
+    var cluster = ChosenCluster.of(options, volume, systems, console);
+    // Not by a time: a script that runs twice must not hit another snapshot.
+    var uuid = new NameResolver(cluster.system().outline()).volumeOrSnapshot(volume.path()).uuid();
     var lost = cluster.administration().unreadable(uuid);
     if (lost.isEmpty()) {
       printer(options)

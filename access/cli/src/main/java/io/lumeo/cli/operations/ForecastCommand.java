@@ -204,7 +204,7 @@ final class ForecastCommand implements Callable<Integer> {
     var measured = hosts.stream().filter(host -> host.history().isPresent()).toList();
     if (measured.isEmpty()) {
       throw new StorageException.NotFound(
-          "nothing was measured yet, so nothing can be foreseen; run 'lumeo up' or the agent for a day or two");
+          "nothing was measured yet, so nothing can be foreseen; run the agent, or 'lumeo up' with the pool's folder, for a day or two");
     }
     return measured;
   }

@@ -17,6 +17,7 @@ import io.lumeo.cli.pools.MountGuard;
 import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.state.StateException;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
@@ -111,6 +112,15 @@ public record LocatedSystem(
     }
     var own = new ConfiguredHosts(environment).installation(system.configuration().get());
     return new Configured(own.apply(system.setup()), system.configuration());
+  }
+
+  /// A pool that was named by its folder is not asked for its configuration, which may be another
+  /// user's.
+  @Override
+  public Optional<Path> folder() throws StorageFailure, IOException {
+    return known.isPresent()
+        ? configured().setup().settings().location().directory()
+        : Address.folderOf(name);
   }
 
   @Override

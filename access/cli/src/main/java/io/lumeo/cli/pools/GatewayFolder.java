@@ -30,6 +30,13 @@ record GatewayFolder(Path folder) {
         : Optional.empty();
   }
 
+  /// Whether the caller can ask the masters from here. Another user's credentials are not used.
+  boolean hasCredentials() throws IOException {
+    try (var trusted = TrustedFolder.open(folder)) {
+      return PoolLocation.holdsCluster(folder) && trusted.foreignOwner().isEmpty();
+    }
+  }
+
   Path socket() throws StorageException {
     var socket = folder.resolve(RunningServer.SOCKET).toAbsolutePath().normalize();
     if (!Files.exists(socket)) {

@@ -5,6 +5,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Size;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.Serving;
+import io.lumeo.storage.Words;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -50,12 +51,14 @@ final class PoolCreate implements Callable<Integer> {
       session
           .printer(change)
           .done(
-              "pool of %s in blocks of %s made in %s; serve it with 'lumeo up'%s or make a volume"
+              "pool of %s in blocks of %s made in %s; serve it with %s or make a volume"
                       .formatted(
                           Size.human(pool.dataSizeBytes()),
                           Size.human(pool.dataBlockSizeBytes()),
                           change,
-                          change.isDirectory() ? "" : " and the same --meta and --data")
+                          change.isDirectory()
+                              ? "'lumeo up %s'".formatted(Words.quoted(change.toString()))
+                              : "'lumeo up' and the same --meta and --data")
                   + " with 'lumeo volume create'"
                   + excess(format.metadataBytes()),
               pool);

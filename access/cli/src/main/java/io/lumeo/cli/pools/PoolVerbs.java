@@ -49,6 +49,6 @@ public final class PoolVerbs {
         new Entry(
             "volume umount",
             "Unmounts a volume and takes away all that 'mount' set up for it.",
-            () -> new VolumeUmount(session)));
+            () -> new VolumeUmount(session, storage)));
   }
 }

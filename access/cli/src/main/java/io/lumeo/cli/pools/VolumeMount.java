@@ -1,11 +1,8 @@
 package io.lumeo.cli.pools;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.storage.StorageSession;
 import io.lumeo.rest.client.ServerClient;
-import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,15 +23,10 @@ import picocli.CommandLine.Parameters;
     })
 final class VolumeMount implements Callable<Integer> {
   private final PoolSession session;
-  private final StorageSession storage;
 
   @Mixin private FileOptions.Asking change;
 
-  @Parameters(
-      index = "0",
-      paramLabel = "NAME",
-      description = "The volume or snapshot: [FOLDER:]VOLUME[@SNAPSHOT].")
-  private Address address = StorageSession.DEFAULT;
+  @Mixin private MountAddress address;
 
   @Parameters(index = "1", paramLabel = "MOUNTPOINT", description = "An existing directory.")
   private Path mountPoint = Path.of("");
@@ -63,12 +55,12 @@ final class VolumeMount implements Callable<Integer> {
   VolumeMount(PoolSession session, StorageSession storage) {
     this.session = session;
     this.change = new FileOptions.Asking(session.variables());
-    this.storage = storage;
+    this.address = new MountAddress(storage);
   }
 
   @Override
   public Integer call() throws StorageFailure, IOException {
-    takeFolder(change, address);
+    address.giveFolderTo(change);
     var gateway = GatewayFolder.at(change.directory());
     var request = gateway.isPresent() ? ofCluster(gateway.get()) : ofPool();
     var name = request.name();
@@ -93,7 +85,7 @@ final class VolumeMount implements Callable<Integer> {
   }
 
   private Mounts.Request ofPool() throws StorageFailure, IOException {
-    var volume = storage.find(new Address(Address.systemOf(change.directory()), address.path()));
+    var volume = address.find(change.directory());
     var data = volume.data();
     return request(
         volume.name(),
@@ -101,8 +93,8 @@ final class VolumeMount implements Callable<Integer> {
         data == null || data.usedBytes() > 0 || volume.attributes().externalOrigin() != null);
   }
 
-  private Mounts.Request ofCluster(GatewayFolder gateway) throws IOException {
-    var name = ownName(address);
+  private Mounts.Request ofCluster(GatewayFolder gateway) throws StorageFailure, IOException {
+    var name = address.ownName(gateway.folder());
     var export = gateway.inspect(name);
     return request(name, export.readOnly(), export.written());
   }
@@ -110,11 +102,6 @@ final class VolumeMount implements Callable<Integer> {
   private Mounts.Request request(String name, boolean isSnapshot, boolean written) {
     return new Mounts.Request(
         name, mountPoint.toAbsolutePath(), fileSystem, readOnly || isSnapshot, written, suid, dev);
-  }
-
-  /// The name of a volume or snapshot without what an address puts before it.
-  static String ownName(Address address) {
-    return address.path().replaceFirst(".*[@/]", "");
   }
 
   /// The kernel trusts what a file system says, and the owner of a pool can make it say anything.
@@ -130,15 +117,5 @@ final class VolumeMount implements Callable<Integer> {
     if (server.isPresent() && GatewayFolder.at(change.directory()).isEmpty()) {
       server.get().open(name).close(); // refused if its socket leads to somebody else's volumes
     }
-  }
-
-  /// Takes the folder of an address as if it stood behind `--dir`.
-  static void takeFolder(PoolLocation location, Address address) throws StorageException {
-    var folder = Address.folderOf(address.system());
-    if (!location.isDirectory() || (folder.isEmpty() && !address.system().isEmpty())) {
-      throw new StorageException.Unsupported(
-          "only a pool in a directory can be mounted from; serve it with 'lumeo up' and name it with --dir");
-    }
-    folder.ifPresent(location::takeDirectory);
   }
 }

@@ -2,12 +2,11 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.storage.StorageSession;
-import io.lumeo.storage.Address;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 /// `lumeo volume umount`: undoes `volume mount`.
 
@@ -17,22 +16,18 @@ final class VolumeUmount implements Callable<Integer> {
 
   @Mixin private FileOptions.Changing change;
 
-  @Parameters(
-      index = "0",
-      paramLabel = "NAME",
-      description = "The volume or snapshot: [FOLDER:]VOLUME[@SNAPSHOT].")
-  private Address address = StorageSession.DEFAULT;
+  @Mixin private MountAddress address;
 
-  VolumeUmount(PoolSession session) {
+  VolumeUmount(PoolSession session, StorageSession storage) {
     this.session = session;
     this.change = new FileOptions.Changing(session.variables());
+    this.address = new MountAddress(storage);
   }
 
   @Override
-  public Integer call() throws IOException {
-    VolumeMount.takeFolder(change, address);
-    // The pool is not asked: what is mounted must come off when its server has died, too.
-    var name = VolumeMount.ownName(address);
+  public Integer call() throws StorageFailure, IOException {
+    address.giveFolderTo(change);
+    var name = address.ownName(change.directory());
     var mounts = new Mounts(change.directory(), new Tools());
     if (change.dryRun) {
       return session

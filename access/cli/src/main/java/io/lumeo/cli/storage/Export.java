@@ -20,14 +20,16 @@ import java.util.Objects;
 public record Export(String address, boolean readOnly, String qemu, String libvirt) {
   private static final String SOCKET = "socket=";
 
-  /// How long a guest's requests wait for another gateway. Without it they fail at once.
+  /// How long a guest's requests wait for another gateway. Without it they fail at once. The
+  /// console's `driveOf` writes the same `-drive`.
   private static final int RECONNECT_SECONDS = 600;
 
+  /// @param place the folder of its system, else the options that name it, as words for a shell
   /// @throws StorageFailure.Unreachable if no client can reach the volume now
-  static Export of(NameResolver names, Volume volume) throws StorageFailure {
+  static Export of(NameResolver names, Volume volume, String place) throws StorageFailure {
     var address = volume.attributes().address();
     if (address == null) {
-      throw unreachable(names, volume);
+      throw unreachable(names, volume, place);
     }
     boolean failsOver =
         address.startsWith("nbd")
@@ -60,14 +62,14 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
     return lines;
   }
 
-  private static StorageFailure unreachable(NameResolver names, Volume volume) {
+  private static StorageFailure unreachable(NameResolver names, Volume volume, String place) {
     var name = names.address(volume).quoted();
     var remedy =
         names
             .inventory()
             .pool(volume.pool())
             .map(pool -> pool.traits().remedies().commands().get("activate"))
-            .map(command -> "; run: " + command.replace("{name}", name))
+            .map(command -> "; run: " + command.replace("{name}", name).replace("{value}", place))
             .orElse("");
     return new StorageFailure.Unreachable("no client can reach %s now%s".formatted(name, remedy));
   }

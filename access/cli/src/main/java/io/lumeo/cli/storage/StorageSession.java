@@ -21,12 +21,14 @@ import io.lumeo.storage.RetryWindow;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -102,6 +104,12 @@ public final class StorageSession {
   /// The volume or snapshot of an address that names its system.
   public Volume find(Address address) throws StorageFailure, IOException {
     return read(new SystemOptions(), address, (_, names) -> names.volumeOrSnapshot(address.path()));
+  }
+
+  /// The [folder][Target#folder] of the system that an address names.
+  public Optional<Path> folderOf(SystemOptions options, Address address)
+      throws StorageFailure, IOException {
+    return locate(options, address).folder();
   }
 
   <T> T read(SystemOptions options, @Nullable Address address, Reading<T> reading)

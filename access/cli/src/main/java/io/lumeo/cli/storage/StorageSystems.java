@@ -12,7 +12,9 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,9 @@ public interface StorageSystems {
   interface Target {
     /// The SYSTEM of its addresses; empty for the default system.
     String prefix();
+
+    /// The folder of its files, if it is a pool in a folder.
+    Optional<Path> folder() throws StorageFailure, IOException;
 
     /// Looks up names in an inventory of this system, and prints addresses with its prefix.
     NameResolver names(Inventory inventory);

@@ -11,6 +11,7 @@ import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -166,9 +167,20 @@ final class VolumeCommands {
         session.read(
             options,
             address,
-            (_, names) -> Export.of(names, names.volumeOrSnapshot(address.path())));
+            (target, names) ->
+                Export.of(names, names.volumeOrSnapshot(address.path()), place(target, options)));
     var printer = session.printer(options);
     printer.document(export, () -> export.lines().forEach(printer::line));
+  }
+
+  /// Where a system is, for a command that may be pasted in another folder.
+  private static String place(StorageSystems.Target target, SystemOptions options)
+      throws StorageFailure, IOException {
+    var folder = target.folder();
+    if (folder.isPresent()) {
+      return Words.quoted(folder.get().toAbsolutePath().normalize().toString());
+    }
+    return String.join(" ", options.words().stream().map(Words::quoted).toList());
   }
 
   @Command(

@@ -98,9 +98,23 @@ class EverydayListsTest {
         .startsWith("/dev/vg/home\n")
         .contains(
             "file=/dev/vg/home,format=raw", "<disk type='block'", "<source dev='/dev/vg/home'/>");
-    lumeo.fails(15, "run: lumeo up", "volume export photos");
+    var images = folder.resolve("images");
+    lumeo.fails(15, "run: lumeo up " + folder.resolve("lumeo-data"), "volume export photos");
+    lumeo.fails(15, "run: lumeo up " + images, "volume export images:base");
+    lumeo.fails(15, "run: lumeo up " + images, "volume export %s:base".formatted(images));
     lumeo.ok("lvm volume deactivate vg/home");
     lumeo.fails(15, "lumeo lvm volume activate local:vg/home", "volume export local:vg/home");
+  }
+
+  @Test
+  void mountAndUmountTakeTheAddressesOfTheList() {
+    var images = folder.resolve("images");
+    lumeo.fails(15, "no server runs for " + images, "volume mount images:base " + folder);
+    lumeo.fails(3, "'base' is not mounted", "volume umount images:base");
+    lumeo.ok("snapshot create images:base@monday");
+    lumeo.fails(3, "'monday' is not mounted", "volume umount images:base@latest");
+    lumeo.fails(3, "there is no snapshot web@monday", "volume umount images:web@monday");
+    assertThat(lumeo.run("volume", "umount", "local:vg/home").err()).contains("only a folder");
   }
 
   @Test
