@@ -233,6 +233,7 @@ class LvmSnapshotsIT {
 
       // However little of the data is used, a quarter of the metadata stays free.
       guest.shell("lvchange --detachprofile vg/pool");
+      guest.fillMetadata("pool", 700); // a long step overshoots by a dozen blocks
       guest.fillMetadata("pool", 750);
       guest.shell("lvcreate -q -s -n again-too vg/data");
       var nearly = guest.system.plan(snapshot(guest, "data", "nearly", null));

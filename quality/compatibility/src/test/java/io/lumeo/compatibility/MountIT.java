@@ -163,8 +163,8 @@ class MountIT {
       var words = (command + " --yes").split(" ", -1);
       assertThat(lumeo.run((Object[]) words).expectExit(7).stderr())
           .as(command)
-          .isEqualTo(
-              "lumeo: 'v' is mounted at %s; unmount it first with 'lumeo volume umount v'\n"
+          .startsWith(
+              "lumeo: 'v' is mounted at %s; unmount it first with 'lumeo volume umount v --dir /"
                   .formatted(mountPoint));
     }
     lumeo.umount("v");

@@ -63,7 +63,7 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
     if (mountPoint.isPresent()) {
       throw new StorageFailure.Busy(
           "'%s' is mounted at %s; unmount it first with 'lumeo volume umount %s'"
-              .formatted(name, mountPoint.get(), name));
+              .formatted(name, mountPoint.get(), Mounts.arguments(name, directory)));
     }
   }
 

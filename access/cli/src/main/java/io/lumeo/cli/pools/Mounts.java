@@ -1,5 +1,6 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.storage.Words;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;
@@ -96,7 +97,7 @@ final class Mounts {
     if (mountedAt.isPresent()) {
       throw new StorageException.AlreadyExists(
           "'%s' is mounted at %s; unmount it first with 'lumeo volume umount %s'"
-              .formatted(request.name(), mountedAt.get(), request.name()));
+              .formatted(request.name(), mountedAt.get(), arguments(request.name(), directory)));
     }
     return socket;
   }
@@ -377,7 +378,7 @@ final class Mounts {
       if (!retries.goesOn()) {
         throw new StorageException.Busy(
             "'%s' is unmounted, but another process still has its device open; say 'lumeo volume umount %s' again in a moment"
-                .formatted(volume, volume));
+                .formatted(volume, arguments(volume, directory)));
       }
     }
   }
@@ -422,5 +423,10 @@ final class Mounts {
     }
     var now = nbdDevices.connection(device);
     return now.isPresent() && !isOurs(mount, now);
+  }
+
+  /// What names a volume to `lumeo volume umount`, wherever that is typed.
+  static String arguments(String volume, Path directory) {
+    return Words.quoted(volume) + " --dir " + Words.quoted(directory.toAbsolutePath().normalize().toString());
   }
 }
