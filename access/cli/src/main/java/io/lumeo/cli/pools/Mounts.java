@@ -1,6 +1,5 @@
 package io.lumeo.cli.pools;
 
-import io.lumeo.storage.Words;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;
@@ -8,6 +7,7 @@ import io.lumeo.block.TrustedFolder;
 import io.lumeo.rest.client.RunningServer;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.RetryWindow;
+import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -427,6 +427,8 @@ final class Mounts {
 
   /// What names a volume to `lumeo volume umount`, wherever that is typed.
   static String arguments(String volume, Path directory) {
-    return Words.quoted(volume) + " --dir " + Words.quoted(directory.toAbsolutePath().normalize().toString());
+    return Words.quoted(volume)
+        + " --dir "
+        + Words.quoted(directory.toAbsolutePath().normalize().toString());
   }
 }
