@@ -111,7 +111,11 @@ public final class Advisor {
                 size,
                 size / STEP_DIVISOR,
                 bytes -> new Change.ExtendPoolData(pool.uuid(), bytes)));
-    var trash = volumesOf(pool).filter(NameResolver::isTrashed).toList();
+    var trash =
+        volumesOf(pool)
+            .filter(NameResolver::isTrashed)
+            .filter(it -> it.data() == null || it.data().usedBytes() > 0)
+            .toList();
     if (pool.health().state() == Health.State.OUT_OF_SPACE || !trash.isEmpty()) {
       advice.add(
           Advice.manual(

@@ -94,6 +94,18 @@ class AdvisorTest {
   }
 
   @Test
+  void whatWasNeverWrittenIsNotPurgedForSpace() {
+    var trashed = thin("a", null, 1).withTags(new TreeSet<>(Set.of(OwnTags.trash("a"))));
+    var empty = Records.with(trashed, "data", new Usage(500 * MIB, 0));
+    var inventory =
+        new Inventory(
+            "here", Instant.EPOCH, List.of(GROUP, THIN), List.of(empty), List.of(), List.of());
+    says(
+        new Advisor(inventory, AdvisorTest::plan, List.of()).makeRoom(THIN),
+        "lumeo pool extend vg/thin --data 1200M");
+  }
+
+  @Test
   void theTrashIsPurgedByTheFormerNameUnlessThatIsAmbiguous() {
     var junk = new TreeSet<>(Set.of(OwnTags.trash("junk")));
     var first = thin("trashed-1", null, 1).withTags(junk);

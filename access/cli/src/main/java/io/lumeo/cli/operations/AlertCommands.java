@@ -7,8 +7,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.configuration.Configuration;
-import io.lumeo.state.StateException;
 import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.time.Duration;
@@ -79,7 +77,7 @@ record AlertCommands(OperationsSession session) {
       var firing =
           new OnDemandMonitoring(configuration, database, List.of()).standing(session.now());
       var changed = firing.stream().map(one -> one.alert().changedAt()).max(Instant::compareTo);
-      if (changed.isPresent() && !isAgentRunning(configuration)) {
+      if (changed.isPresent() && !session.isAgentRunning(configuration)) {
         session
             .console()
             .warn(
@@ -94,14 +92,6 @@ record AlertCommands(OperationsSession session) {
             printer.table(lines, COLUMNS);
             lines.forEach(line -> printer.steps(line.title() + ":", line.next()));
           });
-    }
-  }
-
-  private boolean isAgentRunning(Configuration configuration) throws IOException {
-    try {
-      return session.environment().agentOf(configuration).isPresent();
-    } catch (StateException _) {
-      return true; // the state was just read, so this means an agent on another machine has it
     }
   }
 

@@ -88,9 +88,10 @@ record AuditCommands(OperationsSession session) {
     var naming = List.<Line>of();
     var queries = List.of(filter.query(Optional.empty(), now));
     if (target != null) {
-      naming = find(configuration, List.of(AuditNames.mentioning(target)));
+      var name = target.substring(target.lastIndexOf('@') + 1); // records have a snapshot's own
+      naming = find(configuration, List.of(AuditNames.mentioning(name)));
       queries =
-          Stream.concat(Stream.of(target), AuditNames.uuids(target, naming))
+          Stream.concat(Stream.of(target), AuditNames.uuids(name, naming))
               .map(object -> filter.query(Optional.of(object), now))
               .toList();
     }

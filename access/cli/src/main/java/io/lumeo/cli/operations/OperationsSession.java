@@ -16,6 +16,7 @@ import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
+import io.lumeo.state.StateException;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Instant;
@@ -61,6 +62,15 @@ record OperationsSession(ProcessEnvironment environment, Console console, StopSi
   }
 
   // --- the configuration and its state
+
+  /// Whether an agent keeps the state up to date, which the caller has just read.
+  boolean isAgentRunning(Configuration configuration) throws IOException {
+    try {
+      return environment.agentOf(configuration).isPresent();
+    } catch (StateException _) {
+      return true; // the state was just read, so this means an agent on another machine has it
+    }
+  }
 
   ConfigurationFile file(ConfigurationOptions options) throws IOException {
     return ConfigurationFile.chosen(options.configuration(), options.directory(), environment);

@@ -86,6 +86,12 @@ final class ReportCommand implements Callable<Integer> {
       var polls = HostPoll.all(hosts, environment.time()).stream().map(HostPoll::result).toList();
       var data =
           new OnDemandMonitoring(read, database, polls).report(settings, period, session.now());
+      if (!session.isAgentRunning(read)) {
+        session
+            .console()
+            .warn(
+                "no agent runs, so the alerts in this report are from its last run; 'lumeo doctor' looks now");
+      }
       boolean asHtml = html || settings.format() == Format.HTML;
       write(asHtml ? HtmlReport.of(data) : MarkdownReport.of(data));
     }

@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.agent.watch.Watch;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.Alerting;
 import io.lumeo.alerts.ChannelContext;
@@ -139,6 +140,16 @@ class EverydayListsTest {
   void growingAWrittenVolumeRemindsOfItsFileSystem() {
     assertThat(lumeo.ok("volume grow photos +1G")).contains("has 2 GiB now", "grow that too");
     assertThat(lumeo.ok("volume grow images:base +1G")).doesNotContain("grow that too");
+  }
+
+  @Test
+  void aReportThatNoAgentKeepsCurrentSaysSo() throws IOException, InterruptedException {
+    WarmUp.in(folder).agent(Watch.factory("1"));
+
+    var report = lumeo.run("report", "--config", folder.resolve("rehearsal/lumeo.yaml").toString());
+
+    assertThat(report.out()).contains("rehearsal");
+    assertThat(report.err()).contains("no agent runs");
   }
 
   @Test

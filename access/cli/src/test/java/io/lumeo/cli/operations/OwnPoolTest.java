@@ -177,6 +177,7 @@ class OwnPoolTest {
         .containsSubsequence(" snapshot.create", " begin.snapshot.create", " volume.create")
         .doesNotContain("scratch");
     assertThat(lumeo.ok("audit list --target monday")).contains(" snapshot.create");
+    assertThat(lumeo.ok("audit list --target photos@monday")).contains(" snapshot.create");
     assertThat(lumeo.ok("audit list --target www")).contains(" volume.rename");
     assertThat((List<?>) lumeo.json("audit list --target scratch --limit 3")).hasSize(3);
     assertThat(lumeo.json("audit list --target photo")).isEqualTo(List.of());
