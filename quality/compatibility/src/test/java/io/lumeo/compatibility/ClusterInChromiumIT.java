@@ -55,7 +55,8 @@ class ClusterInChromiumIT {
         if (Boolean.getBoolean("rewrite")) {
           browser = browser.with("LUMEO_PICTURES", ROOT.resolve("docs/images/console").toString());
         }
-        browser.run("browse").expectSuccess();
+        var visitor = browser;
+        HostNetwork.exclusively(() -> visitor.run("browse").expectSuccess());
       }
     }
   }

@@ -64,7 +64,8 @@ class ConsoleInChromiumIT {
       if (Boolean.getBoolean("rewrite")) {
         browser = browser.with("LUMEO_PICTURES", ROOT.resolve("docs/images/console").toString());
       }
-      browser.run("browse").expectSuccess();
+      var visitor = browser;
+      HostNetwork.exclusively(() -> visitor.run("browse").expectSuccess());
     }
   }
 

@@ -32,6 +32,10 @@ final class Machines implements AutoCloseable {
                 IP.run("link", "add", "name", bridge(number), "type", "bridge").exit() == 0)
             .findFirst()
             .orElseThrow(() -> new AssertionError("no bridge can be made; this test needs root"));
+    HostNetwork.exclusively(this::raiseBridge);
+  }
+
+  private void raiseBridge() {
     ip("address add %s/24 dev %s", address(254), bridge(subnet));
     // Or it takes the address of a port, which changes as machines are added.
     ip("link set %s address 02:00:00:00:%02x:fe up", bridge(subnet), subnet);
@@ -40,15 +44,17 @@ final class Machines implements AutoCloseable {
   Machine add(String name) {
     var machine = new Machine(name, machines.size() + 1);
     machines.add(machine);
-    machine.connect();
+    HostNetwork.exclusively(machine::connect);
     machine.format();
     return machine;
   }
 
   @Override
   public void close() {
-    machines.forEach(Machine::remove);
-    ip("link delete %s", bridge(subnet));
+    HostNetwork.exclusively(() -> {
+      machines.forEach(Machine::remove);
+      ip("link delete %s", bridge(subnet));
+    });
   }
 
   final class Machine {
