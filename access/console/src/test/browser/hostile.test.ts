@@ -94,7 +94,6 @@ for (const [what, words, looked, least] of [
       }
     }
     expect(showing.length, `only ${showing.join(', ')} showed any`).toBeGreaterThan(least);
-    visit.forgive(/404 \(Not Found\)/); // nothing has the names that the pages were told
-    await visit.end();
+    await visit.end(/404 \(Not Found\)/); // nothing has the names that the pages were told
   });
 }

@@ -85,14 +85,14 @@ test('a policy is edited, and its next runs are seen before it is saved', async 
   await page.locator('.day.kept').last().click();
   await page.locator('.kept-of-day li').first().waitFor();
 
-  await page.getByRole('button', { name: 'Save' }).click();
+  await visit.change(page.getByRole('button', { name: 'Save' }));
   await page.getByRole('button', { name: 'Discard changes' }).waitFor({ state: 'detached' });
   await visit.go('/settings/configuration');
   expect(await page.locator('.editor').inputValue()).toContain('30 4 * * *');
 
   await page.getByRole('button', { name: /^What changed: / }).nth(1).click();
   await page.locator('dialog .removed', { hasText: '30 4 * * *' }).waitFor();
-  await page.getByRole('button', { name: 'Go back to this one' }).click();
+  await visit.change(page.getByRole('button', { name: 'Go back to this one' }));
   await expect.poll(async () => page.locator('.editor').inputValue()).toContain('schedule: 0 3 * * *');
   await visit.end();
 });
@@ -102,7 +102,7 @@ test('a volume is snapshotted hourly, and that is paused, resumed and removed', 
   const { page } = visit;
   const press = async (name: string, confirmation = name): Promise<void> => {
     await page.getByRole('button', { name }).click();
-    await page.getByRole('dialog').getByRole('button', { name: confirmation }).click();
+    await visit.change(page.getByRole('dialog').getByRole('button', { name: confirmation }));
     await page.getByRole('dialog').waitFor({ state: 'detached' });
   };
   await visit.go('/volumes/local/wiki');
@@ -124,8 +124,8 @@ test('a snapshot is held in a name, and what was done is found in a record that 
   await visit.go('/snapshots/local/db-monday');
   await page.getByRole('button', { name: 'Hold', exact: true }).click();
   await page.getByLabel('In whose name').fill('before-upgrade');
-  await page.getByRole('dialog').getByRole('button', { name: 'Hold' }).click();
-  await page.getByRole('button', { name: 'Release: before-upgrade' }).click();
+  await visit.change(page.getByRole('dialog').getByRole('button', { name: 'Hold' }));
+  await visit.change(page.getByRole('button', { name: 'Release: before-upgrade' }));
   await page.getByRole('button', { name: 'Release: before-upgrade' }).waitFor({ state: 'detached' });
 
   await visit.go('/audit');
@@ -191,8 +191,7 @@ test('a snapshot with a file system is proven to be readable, which can be stopp
   };
   await expect.poll(verify).toBe('cancelled');
   await page.locator('.lines li', { hasText: 'Stopped' }).waitFor();
-  visit.forgive(/422 \(.* at .*\/tasks\//); // what had ended could not be stopped
-  await visit.end();
+  await visit.end(/422 \(.* at .*\/tasks\//); // what had ended could not be stopped
   await api('DELETE', `${LOCAL}/snapshots/papers-monday?now=true`);
   await api('DELETE', `${LOCAL}/volumes/papers?now=true`);
 });

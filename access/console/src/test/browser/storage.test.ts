@@ -11,6 +11,15 @@ const archive = process.env['LUMEO_ARCHIVE'] ?? '';
 
 beforeAll(() => addHost('archive', `kind: pool, folder: '${archive}'`));
 
+/** A rate is shown for two seconds only, and a stall thins it out. So the client goes on writing the same 8 MiB while one looks. */
+async function expectChartToMove({ page }: Visit): Promise<void> {
+  const writeAndLook = async (): Promise<number> => {
+    await nbd('work', 'write -P 2 0 8M');
+    return page.getByText(/^[1-9][\d.]* MiB\/s$/).count();
+  };
+  await expect.poll(writeAndLook, { interval: 500 }).toBeGreaterThan(0);
+}
+
 /** While the dialog is open, a new snapshot makes it plan again, and neither that nor a deleted one changes its target. */
 async function expectRollbackToStayWhatWasChosen({ page }: Visit): Promise<void> {
   const dialog = page.getByRole('dialog');
@@ -79,7 +88,7 @@ for (const system of ['local', 'archive']) {
     await page.getByText(/^lumeo snapshot restore \/.*:pool\/work@before --file/).waitFor();
     if (isServed) {
       await nbd('work', 'write -P 2 0 8M');
-      await page.getByText(/^[1-9][\d.]* MiB\/s$/).first().waitFor(); // the chart moves
+      await expectChartToMove(visit);
       await page.getByText('Deleting it for good would free 8 MiB').waitFor(); // seen without loading anew
       await expectRollbackToStayWhatWasChosen(visit);
       await expectCopyToArrive(visit);

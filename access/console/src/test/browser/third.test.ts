@@ -53,7 +53,7 @@ test('a volume moves to another shelf, and its page shows the new address', asyn
   await visit.go('/volumes/rack/books');
   await page.getByRole('button', { name: 'Move', exact: true }).click();
   await page.getByRole('dialog').getByLabel('To the pool').selectOption({ label: 'rack:lower' });
-  await page.getByRole('dialog').getByRole('button', { name: 'Start moving' }).click();
+  await visit.change(page.getByRole('dialog').getByRole('button', { name: 'Start moving' }));
   await page.getByRole('heading', { name: 'Moving to rack:lower/books' }).waitFor();
 
   await page.getByRole('button', { name: 'Finish moving' }).click();

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import axe from 'axe-core';
-import type { Browser, BrowserContext, Cookie, Page } from 'playwright-core';
+import type { Browser, BrowserContext, Cookie, Locator, Page, Request } from 'playwright-core';
 import { chromium } from 'playwright-core';
 import { test as base, expect } from 'vitest';
 import type { Role } from '../../main/web/api/model.ts';
@@ -80,6 +80,11 @@ export const PHONE: Look = { width: 360, height: 740, light: 'light' };
 /** Who has signed in before comes back with the same cookie: each time is a password to hash and a page more. */
 const sessions = new Map<Role, Cookie[]>();
 
+/** Dry runs, previews and counts are posted too, and change nothing. */
+function isChange(request: Request): boolean {
+  return request.method() !== 'GET' && !/dryRun=true|\/(preview|usage)$/.test(request.url());
+}
+
 export class Visit {
   readonly page: Page;
   private readonly context: BrowserContext;
@@ -150,10 +155,15 @@ export class Visit {
     await this.settled();
   }
 
+  /** Presses a button, and waits for the answer to its change: the page may show the effect while the server is still at work. */
+  async change(button: Locator): Promise<void> {
+    await Promise.all([this.page.waitForResponse((response) => isChange(response.request())), button.click()]);
+  }
+
   /** Presses a button of the dialog, and waits for the task that it may start: a plan made before its end is out of date. */
   async confirm(name: string): Promise<void> {
     const dialog = this.page.getByRole('dialog');
-    await dialog.getByRole('button', { name, exact: true }).click();
+    await this.change(dialog.getByRole('button', { name, exact: true }));
     await dialog.waitFor({ state: 'detached' });
     await expect.poll(async () => (await api<{ state: string }[]>('GET', '/tasks')).map(({ state }) => state)).not.toContain('running');
   }
@@ -203,10 +213,17 @@ export class Visit {
     this.complaints = this.complaints.filter((complaint) => !meant.test(complaint));
   }
 
-  /** Ends it, and fails if the browser had anything to complain about. */
-  async end(): Promise<void> {
+  /**
+   * Ends it, and fails if the browser had anything to complain about.
+   *
+   * @param meant is forgiven only then, as it may arrive until the last moment
+   */
+  async end(meant?: RegExp): Promise<void> {
     await this.page.unrouteAll({ behavior: 'wait' }); // or what is changed on its way is gone before it arrives
     await this.context.close();
+    if (meant) {
+      this.forgive(meant);
+    }
     expect(this.complaints).toEqual([]);
   }
 }
