@@ -7,6 +7,7 @@ import io.lumeo.buckets.StoredCopy;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
@@ -54,8 +55,8 @@ record BucketChanges(OperationsSession session, Bucket bucket, BucketCommands.Ch
         copies,
         () -> {
           printer.line(
-              "moved %s to the trash; after 7 days 'lumeo bucket prune' frees the space"
-                  .formatted(what));
+              "moved %s to the trash; after %d days 'lumeo bucket prune' frees the space"
+                  .formatted(what, Change.Trash.USUAL_TIME.toDays()));
           for (var copy : copies) {
             printer.line(
                 "to get it back: lumeo bucket restore %s %s"
