@@ -233,6 +233,22 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void theAddressOfAVolumeToSalvageMayNameItsCluster() {
+    cluster.lumeo("volume create whole 256M");
+    var around = cluster.nodes().folder().getParent();
+
+    var named = LumeoInProcess.run("cluster salvage DIR/c:whole", around);
+    var twice =
+        LumeoInProcess.run(
+            "cluster salvage DIR/c:whole --credentials " + cluster.nodes().credentials(), around);
+
+    assertThat(named.exitCode()).as(named.output()).isZero();
+    assertThat(named.output()).contains("c:whole has a replica; nothing is changed");
+    assertThat(twice.exitCode()).isEqualTo(ExitCode.USAGE.code());
+    assertThat(twice.output()).contains("each name a cluster");
+  }
+
+  @Test
   void repairIsLimitedAndARebalanceAndAScrubEnd() throws Exception {
     cluster.lumeo("volume create db 1G");
     cluster.write("db", 0, 1);

@@ -690,6 +690,12 @@ class CommandsTest {
   }
 
   @Test
+  void aNewPoolNamesItsFolderInTheCommandThatServesIt(@TempDir Path other) {
+    assertThat(new CommandLineFixture(other).run("pool", "create", "--data-size", "64M").out())
+        .contains("serve it with 'lumeo up %s' or".formatted(other));
+  }
+
+  @Test
   void twoFilesAreAPoolToo(@TempDir Path other) {
     String[] where = {
       "--meta", other.resolve("m").toString(), "--data", other.resolve("d").toString()

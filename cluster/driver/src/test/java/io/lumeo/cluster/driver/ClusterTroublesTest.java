@@ -14,13 +14,20 @@ import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Software;
 import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.Symptom;
 import io.lumeo.storage.Trouble;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -136,6 +143,30 @@ class ClusterTroublesTest {
   }
 
   @Test
+  void forFullDisksTheSnapshotThatFreesMostIsOfferedFirstButNeverTheNewest() {
+    var status = status(Attention.DISK_FULL.line("a", "d1", 90));
+    var volumes =
+        List.of(volume("db", 0), volume("small", 1), volume("large", 2), volume("newest", 3));
+    var inventory =
+        new ClusterInventory(status).of("c", new Volumes(volumes, 1, false), Instant.EPOCH);
+    var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
+    var advisor =
+        new Advisor(
+                inventory,
+                change -> new Plan("", "", change, "", 0, List.of(), steps, List.of(), List.of()),
+                List.of())
+            .withSpaces(
+                Map.of(
+                    "small", new SnapshotSpace("small", 10, 10),
+                    "large", new SnapshotSpace("large", 20, 20),
+                    "newest", new SnapshotSpace("newest", 30, 30)));
+
+    var advice = ClusterTroubles.of(status).symptoms(advisor, silences).getFirst().advice();
+
+    assertThat(advice).map(Advice::change).containsExactly(new Change.Delete("large"), null, null);
+  }
+
+  @Test
   void theCommandsOfTheMastersGetTheOptionsThatFindTheCluster() {
     var status = status(OVERDUE, Attention.EXTENTS_FOUND.line(2), Attention.SEGMENTS_HELD.line(2));
     var inventory =
@@ -171,6 +202,29 @@ class ClusterTroublesTest {
 
     versions.add(new ClusterStatus.Version("d2", new Software("0.0.1", ProtocolVersion.CURRENT)));
     assertThat(found()).containsExactly("versions-mixed " + POOL);
+  }
+
+  /// The volume `db` at second 0, and after that its snapshots. The uuid is the name.
+  private static VolumeInfo volume(String name, int second) {
+    var options = new VolumeChange.Options(1, 1, false, null, false);
+    var made = Instant.ofEpochSecond(second);
+    var origin = second == 0 ? null : "db";
+    return new VolumeInfo(
+        name,
+        name,
+        origin != null,
+        false,
+        100,
+        options,
+        origin,
+        made,
+        new TreeSet<>(),
+        0,
+        0,
+        0,
+        0,
+        null,
+        1);
   }
 
   private List<String> found(String... attention) {

@@ -32,6 +32,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// One line for each thing that bites: what is wrong with a host, and what is said of it.
@@ -89,6 +90,18 @@ class DoctorTest {
     assertThat(finding.problem() + finding.consequence()).contains(row.problem());
     assertThat(finding.consequence()).isNotBlank();
     assertThat(SampleHost.changes(finding)).isEqualTo(row.commands());
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"POOL_FAILED", "POOL_READ_ONLY", "POOL_NEEDS_CHECK", "VOLUME_FAILED"})
+  void whyLvmHasFailedIsLookedUpInTheKernelsLog(Trouble trouble) {
+    var host = new SampleHost();
+    rows().filter(row -> row.trouble() == trouble).findFirst().orElseThrow().ill().make(host);
+
+    assertThat(host.examine().findings())
+        .filteredOn(finding -> finding.trouble() == trouble)
+        .flatMap(Finding::advice)
+        .containsOnlyOnce(Advice.look("dmesg | grep -i -e device-mapper -e error"));
   }
 
   @Test

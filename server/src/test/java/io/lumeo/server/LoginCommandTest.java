@@ -1,0 +1,37 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cli.ExitCode;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What `lumeo login` advises where no server runs.
+class LoginCommandTest {
+  @TempDir Path folder;
+
+  @Test
+  void aPoolIsToBeServedByItsFolder() {
+    var made = LumeoInProcess.run("pool create --dir DIR --data-size 8M --meta-size 1M", folder);
+    assertThat(made.exitCode()).as(made.output()).isZero();
+
+    assertThat(refusal("login DIR")).contains("start one with 'lumeo up %s'".formatted(folder));
+  }
+
+  @Test
+  void noPoolIsToBeMadeInAFolderThatIsForSomethingElse() {
+    assertThat(refusal("login DIR")).contains("start its server").doesNotContain("lumeo up");
+  }
+
+  @Test
+  void withoutAFolderAPoolIsToBeMade() {
+    assertThat(refusal("login DIR/missing")).contains("make a pool with 'lumeo up'");
+  }
+
+  private String refusal(String command) {
+    var outcome = LumeoInProcess.run(command, folder);
+    assertThat(outcome.exitCode()).as(outcome.output()).isEqualTo(ExitCode.NOT_FOUND.code());
+    return outcome.output();
+  }
+}
