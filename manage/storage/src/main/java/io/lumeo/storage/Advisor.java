@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
@@ -33,6 +34,8 @@ public final class Advisor {
 
   /// A clause that mentions a command in quotes.
   private static final Pattern HINT = Pattern.compile("; [^;]*['`]lumeo [^;]*");
+
+  private static final String COUNT_TRASH = "lumeo trash list --exact";
 
   private final Inventory inventory;
   private final Planning planning;
@@ -101,7 +104,7 @@ public final class Advisor {
 
   /// A fifth more data space for a pool, or as much as fits. Deleting frees nothing by itself, so
   /// whoever has a full pool or something in its trash is told how to free space at once, with the
-  /// command that purges the largest thing there.
+  /// command that purges what is known to free most, or else the one that counts.
   public List<Advice> extendData(Pool pool) {
     long size = pool.data().sizeBytes();
     var advice =
@@ -115,15 +118,33 @@ public final class Advisor {
         volumesOf(pool)
             .filter(NameResolver::isTrashed)
             .filter(it -> it.data() == null || it.data().usedBytes() > 0)
+            .filter(it -> countedBytes(it).orElse(1L) > 0)
             .toList();
     if (pool.health().state() == Health.State.OUT_OF_SPACE || !trash.isEmpty()) {
       advice.add(
           Advice.manual(
               "What is in the trash still holds space: purge it, or delete with --now to free space at once."));
     }
-    best(trash.stream(), this::heldBytes, it -> new Change.Delete(it.uuid(), true))
-        .ifPresent(advice::add);
+    purge(trash).ifPresent(advice::add);
     return List.copyOf(advice);
+  }
+
+  /// What a volume has mapped says nothing of what its purge frees if it may share those blocks.
+  private Optional<Advice> purge(List<Volume> trash) {
+    var origins = inventory.volumes().stream().flatMap(it -> Stream.ofNullable(it.origin())).collect(Collectors.toSet());
+    var known = trash.stream().filter(it -> countedBytes(it).isPresent() || !mayShare(it, origins)).toList();
+    return best(
+            known.stream(),
+            it -> countedBytes(it).orElseGet(() -> it.data() == null ? 0 : it.data().usedBytes()),
+            it -> new Change.Delete(it.uuid(), true))
+        .or(() -> known.size() < trash.size() ? Optional.of(look(COUNT_TRASH)) : Optional.empty());
+  }
+
+  private static boolean mayShare(Volume volume, Set<String> origins) {
+    return volume.isSnapshot()
+        || volume.origin() != null
+        || volume.tags().contains(OwnTags.CLONE)
+        || origins.contains(volume.uuid());
   }
 
   /// All ways to more free data space in a pool: extend it, trim the file system that returns most,
@@ -190,15 +211,18 @@ public final class Advisor {
 
   /// What deleting a snapshot frees. The newest snapshot of a volume is never offered.
   private long expendableBytes(Volume volume) {
-    long bytes = volume.isSnapshot() && !NameResolver.isTrashed(volume) ? heldBytes(volume) : 0;
+    var space = spaces.get(volume.uuid());
+    long bytes =
+        space != null && volume.isSnapshot() && !NameResolver.isTrashed(volume)
+            ? space.uniqueBytes()
+            : 0;
     return bytes > 0 && hasNewer(volume) ? bytes : 0;
   }
 
-  /// What a snapshot was counted to hold alone, or what another volume has mapped; 0 if unknown.
-  private long heldBytes(Volume volume) {
-    var space = spaces.get(volume.uuid());
-    var mapped = volume.isSnapshot() ? null : volume.data();
-    return space != null ? space.uniqueBytes() : mapped == null ? 0 : mapped.usedBytes();
+  /// What a volume holds alone, if its system or the agent has counted that.
+  private Optional<Long> countedBytes(Volume volume) {
+    return Optional.ofNullable(volume.attributes().exclusiveBytes())
+        .or(() -> Optional.ofNullable(spaces.get(volume.uuid())).map(SnapshotSpace::uniqueBytes));
   }
 
   private boolean hasNewer(Volume snapshot) {

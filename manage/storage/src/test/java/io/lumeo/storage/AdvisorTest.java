@@ -106,6 +106,48 @@ class AdvisorTest {
   }
 
   @Test
+  void whatMayShareAllItsBlocksIsCountedAndNotPurgedForSpace() {
+    var clone = Records.with(trashed("clone", null), "origin", "web");
+    var orphan = thin("orphan", null, 1).withTags(new TreeSet<>(Set.of(OwnTags.trash("orphan"), OwnTags.CLONE)));
+    var snapshot = trashed("monday", "web");
+    var origin = trashed("web", null);
+
+    for (var shared : List.of(clone, orphan, snapshot, origin)) {
+      assertThat(adviceOn(shared, thin("tuesday", "web", 2)))
+          .as(shared.name())
+          .endsWith("lumeo trash list --exact --host db1 # only looks")
+          .noneMatch(line -> line.contains("trash purge"));
+    }
+    var small = Records.with(trashed("small", null), "data", new Usage(500 * MIB, MIB));
+    assertThat(adviceOn(clone, small)).endsWith("lumeo trash purge db1:vg/small");
+  }
+
+  @Test
+  void aCountDecidesWhetherACloneIsPurgedForSpace() {
+    var clone = Records.with(trashed("clone", null), "origin", "web");
+
+    assertThat(adviceOn(holdingAlone(clone, MIB))).endsWith("lumeo trash purge db1:vg/clone");
+    assertThat(adviceOn(holdingAlone(clone, 0)))
+        .containsExactly("lumeo pool extend db1:vg/thin --data 1200M");
+  }
+
+  private static Volume trashed(String name, @Nullable String origin) {
+    return thin(name, origin, 1).withTags(new TreeSet<>(Set.of(OwnTags.trash(name))));
+  }
+
+  private static Volume holdingAlone(Volume volume, long bytes) {
+    return Records.with(volume, "attributes", new Volume.Attributes(null, null, null, bytes));
+  }
+
+  private static List<String> adviceOn(Volume... volumes) {
+    var inventory =
+        new Inventory(
+            "here", Instant.EPOCH, List.of(GROUP, THIN), List.of(volumes), List.of(), List.of());
+    return new Advisor(inventory, AdvisorTest::plan, List.of("--host", "db1"))
+        .extendData(THIN).stream().map(Advice::line).toList();
+  }
+
+  @Test
   void theTrashIsPurgedByTheFormerNameUnlessThatIsAmbiguous() {
     var junk = new TreeSet<>(Set.of(OwnTags.trash("junk")));
     var first = thin("trashed-1", null, 1).withTags(junk);
