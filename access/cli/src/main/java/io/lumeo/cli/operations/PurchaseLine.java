@@ -9,7 +9,7 @@ import java.util.List;
 /// is for all of them: host and group are empty there.
 ///
 /// @param missingBytes what has to be bought; free space of one group helps no other
-/// @param unknown how much in it has too little history, and counts as large as it is
+/// @param unknown how much in it has too little history, and counts as full as it is now
 public record PurchaseLine(
     String host, String group, long haveBytes, long neededBytes, long missingBytes, int unknown) {
   static final List<Column<PurchaseLine>> COLUMNS =

@@ -9,14 +9,15 @@ import java.util.List;
 /// @param neededBytes how large it must be: all that fills in it has its use at P90, with the
 ///   headroom on top, and nothing is made smaller
 /// @param missingBytes what has to be bought; 0 when what there is suffices
-/// @param unknown how many of the things have too little data: they count as large as they are
+/// @param unknown how many of the things have too little data: they count as full as they are now
 public record Purchase(double haveBytes, double neededBytes, double missingBytes, int unknown) {
 
   /// One thing that fills in the group: a thin pool, a volume with a file system.
   ///
   /// @param outlook of its use
   /// @param sizeBytes what it takes of the group now
-  public record Item(Outlook outlook, double sizeBytes) {}
+  /// @param usedBytes how much of that is used now
+  public record Item(Outlook outlook, double sizeBytes, double usedBytes) {}
 
   /// What one group needs.
   ///
@@ -31,11 +32,12 @@ public record Purchase(double haveBytes, double neededBytes, double missingBytes
     var needed = allocatedBytes;
     var unknown = 0;
     for (var item : items) {
+      var used = item.usedBytes();
       switch (item.outlook()) {
-        case Forecast forecast ->
-            needed += Math.max(0, forecast.at(day).high() / (1 - headroom) - item.sizeBytes());
+        case Forecast forecast -> used = forecast.at(day).high();
         case Outlook.TooLittleData none -> unknown++;
       }
+      needed += Math.max(0, used / (1 - headroom) - item.sizeBytes());
     }
     return new Purchase(haveBytes, needed, Math.max(0, needed - haveBytes), unknown);
   }

@@ -135,20 +135,26 @@ class CapacityTest {
             inHalfAYear,
             700,
             600,
-            List.of(new Purchase.Item(GROWS, 500), new Purchase.Item(UNKNOWN, 100)),
+            List.of(new Purchase.Item(GROWS, 500, 380), new Purchase.Item(UNKNOWN, 100, 50)),
             0.2);
     assertThat(purchase.haveBytes()).isEqualTo(700);
     assertThat(purchase.unknown()).isEqualTo(1);
     var least = 600 + (380 + 2 * 180) / 0.8 - 500;
     assertThat(purchase.neededBytes()).isBetween(least * 0.99, least * 1.2);
     assertThat(purchase.missingBytes()).isEqualTo(purchase.neededBytes() - 700);
-    var enough = Purchase.until(NOW, 900, 600, List.of(new Purchase.Item(GROWS, 500)), 0);
+    var enough = Purchase.until(NOW, 900, 600, List.of(new Purchase.Item(GROWS, 500, 380)), 0);
     assertThat(enough).isEqualTo(new Purchase(900, 600, 0, 0));
     assertThat(Purchase.sum(List.of(purchase, enough)).missingBytes())
         .as("free space of one group does not help another")
         .isEqualTo(purchase.missingBytes());
     assertThatThrownBy(() -> Purchase.until(NOW, 1, 1, List.of(), 1))
         .hasMessage("a headroom of 1.0 is not a share");
+  }
+
+  @Test
+  void whatIsTooNewToForeseeStillNeedsItsHeadroom() {
+    assertThat(Purchase.until(NOW, 100, 100, List.of(new Purchase.Item(UNKNOWN, 100, 96)), 0.25))
+        .isEqualTo(new Purchase(100, 128, 28, 1));
   }
 
   @Test

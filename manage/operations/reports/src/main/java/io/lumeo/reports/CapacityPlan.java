@@ -7,7 +7,7 @@ import java.util.List;
 /// @param host empty for all of them together
 /// @param group its name; empty for all of them
 /// @param needs by how far they are ahead, the nearest first
-/// @param unknown how much in it has too little history, and counts as large as it is
+/// @param unknown how much in it has too little history, and counts as full as it is now
 public record CapacityPlan(
     String host, String group, double haveBytes, List<Need> needs, int unknown) {
 

@@ -30,7 +30,22 @@ public record PoolReport(
           .thenComparing(PoolReport::fullness, Comparator.reverseOrder())
           .thenComparing(PoolReport::name);
 
-  private double fullness() {
+  /// Whether it has no space left for writes. A group that is all given out is not in trouble.
+  boolean isFull() {
+    return health.state() == Health.State.OUT_OF_SPACE || (canFill() && data.sizeBytes() > 0 && data.freeBytes() == 0);
+  }
+
+  boolean canFill() {
+    return !dataThresholds.equals(Thresholds.NONE);
+  }
+
+  /// The worst threshold that its data or metadata have reached.
+  Status usageLevel() {
+    var level = dataThresholds.status(data.ratio());
+    return metadata == null ? level : level.or(metadataThresholds.status(metadata.ratio()));
+  }
+
+  double fullness() {
     return Math.max(data.ratio(), metadata == null ? 0 : metadata.ratio());
   }
 }

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The content of a report, independent of its format.
 ///
@@ -62,6 +63,18 @@ public record ReportData(
         .mapToInt(concern -> List.of(Severity.values()).indexOf(concern.severity()) + 1)
         .max()
         .orElse(0);
+  }
+
+  Stream<PoolReport> pools() {
+    return hostsWorstFirst().stream().flatMap(host -> host.pools().stream());
+  }
+
+  /// Whether the pools that can fill have forecasts. One that repeats another has no growth.
+  boolean isAllForeseen() {
+    var filling = pools().filter(PoolReport::canFill).toList();
+    var growths = filling.stream().flatMap(pool -> Stream.ofNullable(pool.growth())).toList();
+    return filling.isEmpty()
+        || (!growths.isEmpty() && growths.stream().noneMatch(it -> it.forecast().isEmpty()));
   }
 
   /// The pools forecast to fill up, earliest first.

@@ -17,8 +17,10 @@ import io.lumeo.storage.Words;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -58,11 +60,32 @@ final class ReportLayout {
             new Figure("%d of %d".formatted(up, data.hosts().size()), "hosts answer"),
             new Figure(count(Severity.CRITICAL), "critical"),
             new Figure(count(Severity.WARNING), "warnings"),
-            data.firstToBeFull().stream()
+            firstToBeFull()));
+  }
+
+  /// The most urgent that is known. A pool that is too new for a forecast may be full all the same.
+  private Figure firstToBeFull() {
+    return data.pools()
+        .filter(PoolReport::isFull)
+        .findFirst()
+        .map(pool -> new Figure("now", pool.name() + " is out of space"))
+        .or(() -> withoutDate(Status.CRITICAL))
+        .or(() -> data.firstToBeFull().stream()
                 .findFirst()
                 .map(first ->
-                    new Figure(date(first.full().early()), first.pool().name() + " may be full"))
-                .orElse(new Figure("none", "pool full within sight"))));
+                    new Figure(date(first.full().early()), first.pool().name() + " may be full")))
+        .or(() -> withoutDate(Status.WARNING))
+        .orElseGet(() ->
+            new Figure(data.isAllForeseen() ? "none" : "not known yet", "pool full within sight"));
+  }
+
+  /// The fullest pool that is at this level and has no date.
+  private Optional<Figure> withoutDate(Status level) {
+    return data.pools()
+        .filter(pool -> pool.usageLevel() == level)
+        .filter(pool -> pool.growth() == null || pool.growth().full() == null)
+        .max(Comparator.comparingDouble(PoolReport::fullness))
+        .map(pool -> new Figure(Words.percent(pool.fullness()), pool.name() + " is past its threshold"));
   }
 
   private String count(Severity severity) {
@@ -178,11 +201,18 @@ final class ReportLayout {
             new Chart(
                 pool.name(),
                 growth,
-                growth.full() == null ? "not full within sight" : full(growth.full()),
+                outlook(growth),
                 "Confidence: %s. %s".formatted(growth.confidence(), growth.basis())));
       }
     }
     page.charts(charts);
+  }
+
+  private String outlook(Growth growth) {
+    if (growth.full() != null) {
+      return full(growth.full());
+    }
+    return growth.forecast().isEmpty() ? "no forecast yet" : "not full within sight";
   }
 
   private void policies(List<PolicyReport> policies) {

@@ -7,6 +7,11 @@ import io.lumeo.alerts.AlertState;
 import io.lumeo.alerts.Evaluator;
 import io.lumeo.alerts.Observation;
 import io.lumeo.alerts.Severity;
+import io.lumeo.alerts.Status;
+import io.lumeo.alerts.Thresholds;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.Usage;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -88,6 +93,44 @@ class MarkdownReportTest {
           .contains("200 GiB (1 of its parts too new to foresee)")
           .contains("What was measured", "write iops 812");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "100, 0, new is out of space: now",
+    "96, 0, new is past its threshold: 96 %",
+    "10, 96, new is past its threshold: 96 %",
+    "85, 0, new is past its threshold: 85 %",
+    "10, 0, pool full within sight: not known yet"
+  })
+  void aPoolThatIsTooNewToForeseeIsNotCalledSafe(long used, long metadataUsed, String summary) {
+    assertThat(reportOf(pool("new", used, metadataUsed, growth(List.of()))))
+        .contains("- " + summary + "\n")
+        .doesNotContain("not full within sight");
+  }
+
+  @Test
+  void theSummaryNamesTheMostUrgentPool() {
+    var dated = pool("old", 50, 0, SampleReport.growth());
+    var steady = pool("steady", 50, 0, growth(SampleReport.growth().forecast()));
+
+    assertThat(reportOf(dated, pool("new", 96, 0, growth(List.of())))).contains("new is past its threshold");
+    assertThat(reportOf(dated, pool("new", 85, 0, growth(List.of())))).contains("old may be full");
+    assertThat(reportOf(steady)).contains("pool full within sight: none");
+  }
+
+  private static Growth growth(List<Growth.Band> forecast) {
+    return new Growth(100, SampleReport.growth().history(), forecast, 0, null, "low", "");
+  }
+
+  private static PoolReport pool(String name, long used, long metadataUsed, Growth growth) {
+    var levels = new Thresholds(0.8, 0.9);
+    return new PoolReport(name, "pool", new Usage(100, used), levels, new Usage(100, metadataUsed), levels, Health.ok(), Status.OK, growth);
+  }
+
+  private static String reportOf(PoolReport... pools) {
+    var host = new HostReport("db1", true, SampleReport.NOW, List.of(pools), List.of(), List.of(), List.of(), List.of());
+    return MarkdownReport.of(Records.with(SampleReport.empty(), "hosts", List.of(host)));
   }
 
   @Test

@@ -16,6 +16,7 @@ import io.lumeo.forecasts.WhatIf;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.Volume;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -178,17 +179,17 @@ public record HostForecast(
     var items = new ArrayList<Purchase.Item>();
     for (var pool : inventory.pools()) {
       if (group.uuid().equals(pool.parent())) {
-        item(pool.uuid(), Measure.DATA_USED, pool.data().sizeBytes()).ifPresent(items::add);
+        item(pool).ifPresent(items::add);
       }
     }
     for (var volume : inventory.volumes()) {
       if (volume.pool().equals(group.uuid())) {
-        item(volume.uuid(), Measure.FILE_SYSTEM_USED, volume.sizeBytes()).ifPresent(items::add);
+        item(volume).ifPresent(items::add);
       }
     }
     var isPool = group.isThin();
     if (isPool) {
-      item(group.uuid(), Measure.DATA_USED, group.data().sizeBytes()).ifPresent(items::add);
+      item(group).ifPresent(items::add);
     }
     return Purchase.until(
         day,
@@ -198,7 +199,16 @@ public record HostForecast(
         HEADROOM);
   }
 
-  private Optional<Purchase.Item> item(String uuid, Measure used, long sizeBytes) {
-    return outlook(uuid, used).map(outlook -> new Purchase.Item(outlook, (double) sizeBytes));
+  private Optional<Purchase.Item> item(Pool pool) {
+    return item(pool.uuid(), Measure.DATA_USED, pool.data().sizeBytes(), pool.data().usedBytes());
+  }
+
+  private Optional<Purchase.Item> item(Volume volume) {
+    var usage = volume.fileSystem() == null ? null : volume.fileSystem().usage();
+    return item(volume.uuid(), Measure.FILE_SYSTEM_USED, volume.sizeBytes(), usage == null ? 0 : usage.usedBytes());
+  }
+
+  private Optional<Purchase.Item> item(String uuid, Measure used, long sizeBytes, long usedBytes) {
+    return outlook(uuid, used).map(outlook -> new Purchase.Item(outlook, (double) sizeBytes, (double) usedBytes));
   }
 }
