@@ -97,6 +97,13 @@ class ClusterVolumesTest {
           .contains(wrong);
       assertThat(cluster.refused(ExitCode.NOT_FOUND, "volume umount " + wrong)).contains(wrong);
     }
+    var named = "volume mount cluster:db@latest DIR -n --config DIR/c/lumeo.yaml";
+    assertThat(LumeoInProcess.run(named, folder).output()).contains("mount 'monday'");
+    assertThat(LumeoInProcess.run("cluster adopt 1 new --over DIR/c:web@monday", folder).output())
+        .contains("web@monday")
+        .doesNotContain("no cluster here");
+    assertThat(cluster.refused(ExitCode.USAGE, "cluster adopt 1 east:new --over west:db@monday"))
+        .contains("name different systems");
     var gateway = cluster.nodes().nbdSocket(1).getParent();
     var blind = LumeoInProcess.run("volume mount db@monday DIR -n --dir " + gateway, folder);
     assertThat(blind.exitCode()).isEqualTo(ExitCode.USAGE.code());

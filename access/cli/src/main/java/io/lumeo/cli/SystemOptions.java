@@ -33,6 +33,12 @@ public class SystemOptions extends HostOptions {
     configuration = given.configuration;
   }
 
+  /// The same from `--dir` and `--config`, each null if it was not given.
+  public SystemOptions(@Nullable Path directory, @Nullable Path configuration) {
+    this.directory = directory;
+    this.configuration = configuration;
+  }
+
   /// The same with its host.
   public SystemOptions(HostOptions given) {
     this((ConfigurationOptions) given);

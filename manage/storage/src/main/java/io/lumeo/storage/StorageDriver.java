@@ -3,6 +3,7 @@ package io.lumeo.storage;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.Optional;
 
 /// A service provider for a further kind of [StorageSystem], found by [java.util.ServiceLoader].
 /// The configuration then accepts hosts of its [#kind], and commands, server and agent open them
@@ -27,6 +28,12 @@ public interface StorageDriver {
   /// which is then not shown beside it. Must cost no more than a look at a file.
   default boolean isThatOfThisHost(Map<String, String> options) {
     return true;
+  }
+
+  /// The folder on this machine through which its volumes are mounted, if it has one. Must cost no
+  /// more than a look at a file.
+  default Optional<Path> mountFolder(Map<String, String> options) {
+    return Optional.empty();
   }
 
   /// Creates the system without contacting it.

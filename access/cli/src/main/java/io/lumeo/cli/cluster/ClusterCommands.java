@@ -507,19 +507,25 @@ public final class ClusterCommands {
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "FOUND", description = "As 'lumeo cluster restore' lists it.")
           String found,
-      @Parameters(paramLabel = "NAME", description = "The name of the new volume.") String name,
+      @Parameters(paramLabel = "NAME", description = "The new volume: [SYSTEM:]VOLUME.") Address volume,
       @Option(
               names = "--over",
               paramLabel = "SNAPSHOT",
               description =
                   "What it was cloned from or rolled back to; else it reads as zeroes where it was not written.")
-          @Nullable String over)
+          @Nullable Address over)
       throws StorageFailure, IOException {
-    var cluster = cluster(options);
+    var named = over == null || over.system().isEmpty() ? volume : over;
+    if (!volume.system().isEmpty() && !volume.system().equals(named.system())) {
+      throw new StorageFailure.InvalidArgument(
+          "%s and %s name different systems; both must be in one cluster".formatted(volume.quoted(), named.quoted()));
+    }
+    var cluster = ChosenCluster.of(options, named, systems, console);
+    var name = volume.path();
     var base =
         over == null
             ? null
-            : new NameResolver(cluster.system().outline()).volumeOrSnapshot(over).uuid();
+            : new NameResolver(cluster.system().outline()).volumeOrSnapshot(over.path()).uuid();
     var uuid =
         cluster.change(
             "cluster.adopt",

@@ -10,6 +10,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -80,18 +81,17 @@ record AuditCommands(OperationsSession session) {
   @Command(
       name = "list",
       description = "Lists what was decided and done, refused and dry ones too, the latest first.")
-  void list(@Mixin ConfigurationOptions options, @Mixin AuditFilter filter) throws IOException {
+  void list(@Mixin ConfigurationOptions options, @Mixin AuditFilter filter) throws StorageFailure, IOException {
     int limit = filter.limit();
-    var target = filter.target();
+    var target = AuditTarget.of(filter.target(), options, session);
     var now = session.now();
-    var configuration = session.configuration(options);
+    var configuration = target == null ? session.configuration(options) : target.configuration();
     var naming = List.<Line>of();
     var queries = List.of(filter.query(Optional.empty(), now));
     if (target != null) {
-      var name = target.substring(target.lastIndexOf('@') + 1); // records have a snapshot's own
-      naming = find(configuration, List.of(AuditNames.mentioning(name)));
+      naming = find(configuration, target.names().map(AuditNames::mentioning).toList());
       queries =
-          Stream.concat(Stream.of(target), AuditNames.uuids(name, naming))
+          target.objects(naming)
               .map(object -> filter.query(Optional.of(object), now))
               .toList();
     }

@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PollResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.buckets.Bucket;
 import io.lumeo.buckets.BucketUrl;
 import io.lumeo.buckets.S3Store;
@@ -17,7 +18,9 @@ import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.state.StateException;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -103,6 +106,26 @@ record OperationsSession(ProcessEnvironment environment, Console console, StopSi
   public List<Target> all(SystemOptions options, Consumer<String> warnings)
       throws StorageFailure, IOException {
     return List.copyOf(new SystemLocator(environment, options).all(warnings));
+  }
+
+  /// A system as a host of the configuration whose state and record tell of it.
+  record Covered(Configuration configuration, String host) {}
+
+  /// @param system [Address#system], not empty
+  /// @throws StorageException.NotFound if no configuration has it
+  Covered covered(SystemOptions options, String system) throws StorageFailure, IOException {
+    var folder = Address.folderOf(system);
+    if (folder.isPresent()) {
+      var read = ConfigurationFile.chosen(options.configuration(), folder, environment).read();
+      return new Covered(read, PoolConfiguration.requireHost(read, folder.get()).name());
+    }
+    var found = locate(options, system).configured();
+    if (!found.isListed()) {
+      throw new StorageException.NotFound(
+          "no configuration has the system %s; name the one that has it with --config"
+              .formatted(Words.printable(system)));
+    }
+    return new Covered(found.configuration().orElseThrow(), found.setup().name());
   }
 
   // --- all hosts of a configuration

@@ -4,6 +4,7 @@ import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.PoolLocation;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Glob;
 import io.lumeo.configuration.ReportSettings;
@@ -35,7 +36,7 @@ final class ReportCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "REPORT",
-      description = "A report of the configuration (default: all of everything).")
+      description = "A report of the configuration, or SYSTEM: for all of one system (default: all of everything).")
   private @Nullable String name;
 
   // Not ConfigurationOptions: a report has its own formats.
@@ -73,9 +74,17 @@ final class ReportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws StorageFailure, IOException {
+    if (name != null && (name.endsWith(":") || name.contains("/"))) {
+      var system = name.replaceFirst("(?<=.):$", "");
+      var covered = session.covered(new SystemOptions(directory, file), system);
+      return report(covered.configuration(), allOf(new Glob(covered.host())));
+    }
+    var read = ConfigurationFile.chosen(file, Optional.ofNullable(directory), session.environment()).read();
+    return report(read, name == null ? allOf(Glob.ANY) : configured(read));
+  }
+
+  private int report(Configuration read, ReportSettings settings) throws StorageFailure, IOException {
     var environment = session.environment();
-    var read = ConfigurationFile.chosen(file, Optional.ofNullable(directory), environment).read();
-    var settings = settings(read);
     var state = environment.stateOf(read, "samples");
     if (state.isEmpty()) {
       throw new StorageException.NotFound(
@@ -98,16 +107,16 @@ final class ReportCommand implements Callable<Integer> {
     return 0;
   }
 
-  private ReportSettings settings(Configuration read) throws StorageException {
-    if (name == null) {
+  private static ReportSettings allOf(Glob hosts) {
       return new ReportSettings(
           "now",
           new TimetableSettings("@daily", ZoneOffset.UTC, Duration.ZERO, Optional.empty()),
           Format.MARKDOWN,
           EnumSet.allOf(Content.class),
-          List.of(Glob.ANY),
-          List.of());
-    }
+          List.of(hosts), List.of());
+  }
+
+  private ReportSettings configured(Configuration read) throws StorageException {
     return read.reports().stream()
         .filter(report -> report.name().equals(name))
         .findFirst()

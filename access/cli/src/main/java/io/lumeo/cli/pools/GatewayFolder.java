@@ -41,7 +41,7 @@ record GatewayFolder(Path folder) {
     var socket = folder.resolve(RunningServer.SOCKET).toAbsolutePath().normalize();
     if (!Files.exists(socket)) {
       throw new StorageException.Failed(
-          "no gateway listens on %s; start one, and name its 'data_dir' with --dir"
+          "no gateway listens on %s; start one, and name its 'data_dir' as the SYSTEM of the address, or with --dir"
               .formatted(socket));
     }
     return socket;

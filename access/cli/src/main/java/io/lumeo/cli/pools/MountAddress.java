@@ -22,7 +22,7 @@ final class MountAddress {
       index = "0",
       paramLabel = "NAME",
       description =
-          "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT]. SYSTEM is a folder or a configured pool.")
+          "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT]. SYSTEM is a folder, or a configured pool or cluster.")
   private Address address = StorageSession.DEFAULT;
 
   @Option(names = "--config", paramLabel = "FILE", description = ConfigurationOptions.FILE)
@@ -51,7 +51,7 @@ final class MountAddress {
 
   private static StorageException noFolder() {
     return new StorageException.Unsupported(
-        "only a folder can be mounted from; name that of a pool, a cluster or a gateway with --dir");
+        "only a folder can be mounted from; name that of a pool, a cluster or a gateway as the SYSTEM of the address, or with --dir");
   }
 
   /// The volume or snapshot, as the system in `folder` knows it.

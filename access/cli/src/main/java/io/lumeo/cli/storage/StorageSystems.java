@@ -38,7 +38,7 @@ public interface StorageSystems {
     /// The SYSTEM of its addresses; empty for the default system.
     String prefix();
 
-    /// The folder of its files, if it is a pool in a folder.
+    /// The folder of its files, if it is a pool or a cluster in a folder.
     Optional<Path> folder() throws StorageFailure, IOException;
 
     /// Looks up names in an inventory of this system, and prints addresses with its prefix.

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -143,6 +144,26 @@ class EverydayListsTest {
   }
 
   @Test
+  void theRecordIsSearchedByAnAddressAsListsPrintIt() throws IOException {
+    lumeo.ok("pool create --data-size 64M --dir " + folder.resolve("spare"));
+    Files.writeString(
+        folder.resolve("lumeo.yaml"),
+        "  - {name: spare, kind: pool, folder: %s/spare}\n".formatted(folder),
+        StandardOpenOption.APPEND);
+    lumeo.ok("volume create spare:base 1G");
+
+    for (var address : List.of("images:base", "images:pool/base", folder + "/images:base")) {
+      assertThat(lumeo.ok("audit list --target " + address))
+          .containsPattern(" volume.create +base +done +images: ")
+          .doesNotContain("spare");
+    }
+    assertThat(lumeo.ok("audit list --target %s/lumeo-data:photos@monday".formatted(folder)))
+        .isEqualTo(lumeo.ok("audit list --target monday"));
+    lumeo.fails(3, "no configuration has the system far", "audit list --target far:base");
+    lumeo.fails(2, "names only a system", "audit list --target images:");
+  }
+
+  @Test
   void aReportThatNoAgentKeepsCurrentSaysSo() throws IOException, InterruptedException {
     WarmUp.in(folder).agent(Watch.factory("1"));
 
@@ -150,6 +171,9 @@ class EverydayListsTest {
 
     assertThat(report.out()).contains("rehearsal");
     assertThat(report.err()).contains("no agent runs");
+    assertThat(lumeo.run("report", folder.resolve("rehearsal") + ":").out()).isEqualTo(report.out());
+    assertThat(lumeo.run("report", "images:").out()).contains("### images", "hosts answer: 1 of 1");
+    lumeo.fails(3, "no configuration has the system far", "report far:");
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.lumeo.storage.VolumeInspector;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.Optional;
 
 /// The driver of `kind: lumeofs`. Every reading of a configuration loads this class, so it refers
 /// to the rest of the cluster only when a system is opened.
@@ -44,6 +45,16 @@ public final class ClusterDriver implements StorageDriver {
       VolumeInspector host)
       throws StorageFailure {
     return new ClusterSystem(name, credentials(name, options), host, state, clock);
+  }
+
+  /// The cluster's folder, whose credentials are in `admin`. Those of another name may lie beside
+  /// the `admin` of another cluster.
+  @Override
+  public Optional<Path> mountFolder(Map<String, String> options) {
+    return Optional.ofNullable(options.get(CREDENTIALS))
+        .map(Path::of)
+        .filter(folder -> folder.endsWith("admin"))
+        .map(Path::getParent);
   }
 
   private static Path credentials(String name, Map<String, String> options) throws StorageFailure {

@@ -59,6 +59,11 @@ public record HostSettings(String name, Location location) {
       return Optional.empty();
     }
 
+    /// The folder on this machine through which its volumes are mounted, if it has one.
+    default Optional<Path> mountFolder() {
+      return directory();
+    }
+
     /// How a person runs a program on the machine that has it.
     default HostShell shell() {
       return HostShell.LOCAL;
@@ -150,6 +155,11 @@ public record HostSettings(String name, Location location) {
     @Override
     public Object identity() {
       return List.of(kind(), options);
+    }
+
+    @Override
+    public Optional<Path> mountFolder() {
+      return driver.mountFolder(options);
     }
 
     /// Not its options: only the driver knows which are confidential.
