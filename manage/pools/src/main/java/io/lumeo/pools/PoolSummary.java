@@ -39,11 +39,11 @@ record PoolSummary(
       case OUT_OF_DATA_SPACE ->
           new Health(
               Health.State.OUT_OF_SPACE,
-              "no data block is free, so writes that need one wait or fail; extend the data with 'lumeo pool extend --data', or free space with 'lumeo trash purge' or 'lumeo volume delete --now'");
+              "no data block is free, so writes that need one wait or fail; extend the data with 'lumeo pool extend --data +SIZE', or free space with 'lumeo trash purge NAME' or 'lumeo volume delete NAME --now'");
       case OUT_OF_METADATA_SPACE ->
           new Health(
               Health.State.OUT_OF_SPACE,
-              "no metadata block is free, so nothing can be written anew; extend the metadata with 'lumeo pool extend --metadata'");
+              "no metadata block is free, so nothing can be written anew; extend the metadata with 'lumeo pool extend --metadata +SIZE'");
       case READ_ONLY ->
           new Health(
               Health.State.READ_ONLY,

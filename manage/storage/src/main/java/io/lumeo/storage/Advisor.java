@@ -336,13 +336,13 @@ public final class Advisor {
   /// A command that only looks. One of Lumeo's gets the options by which it finds the system; any
   /// other is run on the system's host.
   public Advice look(String command) {
-    return Advice.look(shell.line(withOptions(command, options)));
+    return Advice.look(new CommandTarget(options, shell).line(command));
   }
 
   /// A step for a person to decide. If it ends in a colon and a command of Lumeo's, that gets the
   /// options by which it finds the system.
   public Advice manual(String text) {
-    return Advice.manual(text.contains(BEFORE_COMMAND) ? followedBy(text, options) : text);
+    return Advice.manual(text.contains(BEFORE_COMMAND) ? CommandTarget.followedBy(text, options) : text);
   }
 
   /// The largest extension up to `moreBytes` that is accepted. Only the planner knows what reserve,
@@ -404,13 +404,10 @@ public final class Advisor {
 
   private static String withOptions(String command, List<String> options) {
     // A driver's own tool does not know Lumeo's options.
-    return command.startsWith("lumeo ") ? followedBy(command, options) : command;
+    return command.startsWith("lumeo ") ? CommandTarget.followedBy(command, options) : command;
   }
 
-  private static String followedBy(String text, List<String> options) {
-    return Stream.concat(Stream.of(text), options.stream().map(Words::quoted))
-        .collect(Collectors.joining(" "));
-  }
+  
 
   /// A planner does not know how its system is addressed, and its commands would reach a namesake
   /// on this machine. One at the end is completed, and those within the text are left out.

@@ -19,6 +19,8 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.CommandTarget;
+import io.lumeo.storage.HostShell;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
@@ -120,6 +122,18 @@ public record LocatedSystem(
   public Optional<Path> folder() throws StorageFailure, IOException {
     return known.isPresent()
         ? configured().setup().settings().location().mountFolder() : Address.folderOf(name);
+  }
+
+  @Override
+  public CommandTarget commandTarget(SystemOptions given) throws StorageFailure, IOException {
+    var folder = known.isEmpty() ? Address.folderOf(name) : Optional.<Path>empty();
+    if (folder.isPresent()) {
+      var absolute = folder.get().toAbsolutePath().normalize();
+      return new CommandTarget(List.of("--dir", absolute.toString()), HostShell.LOCAL);
+    }
+    return given.catalogue().isPresent()
+        ? new CommandTarget(given.words(), HostShell.LOCAL)
+        : configured().setup().settings().commandTarget(commandOptions(given));
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.storage.Address;
+import io.lumeo.storage.CommandTarget;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
@@ -55,12 +56,14 @@ final class HostCommands {
           boolean devices)
       throws StorageFailure, IOException {
     var address = system == null ? null : new Address(system.replaceFirst(":$", ""), "");
-    var found = session.locate(options, address).reader().inventory();
+    var target = session.locate(options, address);
+    var found = target.reader().inventory();
+    var complaints = complaints(found, target.commandTarget(options));
     var printer = session.printer(options);
-    printer.document(found, () -> print(printer, found, devices));
+    printer.document(found, () -> print(printer, found, devices, complaints));
   }
 
-  private static void print(Printer printer, Inventory found, boolean devices) {
+  private static void print(Printer printer, Inventory found, boolean devices, List<String> complaints) {
 
     if (found.pools().isEmpty()) {
       printer.line(
@@ -77,7 +80,6 @@ final class HostCommands {
       printer.line("");
       printer.table(found.devices(), deviceColumns(found));
     }
-    var complaints = complaints(found);
     if (!complaints.isEmpty()) {
       printer.line("");
       complaints.forEach(printer::line);
@@ -173,17 +175,17 @@ final class HostCommands {
   }
 
   /// What is not well, in the system's own words.
-  private static List<String> complaints(Inventory found) {
+  private static List<String> complaints(Inventory found, CommandTarget commands) {
     var lines = new ArrayList<String>();
-    found.pools().forEach(pool -> complain(lines, pool.health()));
-    found.volumes().forEach(volume -> complain(lines, volume.health()));
+    found.pools().forEach(pool -> complain(lines, pool.health(), commands));
+    found.volumes().forEach(volume -> complain(lines, volume.health(), commands));
     found.warnings().forEach(warning -> lines.add("warning: " + warning));
     return lines;
   }
 
-  private static void complain(List<String> lines, Health health) {
+  private static void complain(List<String> lines, Health health, CommandTarget commands) {
     if (!health.isOk() && !health.reason().isEmpty()) {
-      lines.add("%s: %s".formatted(Records.word(health.state()), health.reason()));
+      lines.add("%s: %s".formatted(Records.word(health.state()), commands.reasonOf(health)));
     }
   }
 

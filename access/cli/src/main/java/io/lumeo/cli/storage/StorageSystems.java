@@ -4,6 +4,7 @@ import io.lumeo.agent.Author;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.SpaceCounts;
 import io.lumeo.cli.SystemOptions;
+import io.lumeo.storage.CommandTarget;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
@@ -40,6 +41,11 @@ public interface StorageSystems {
 
     /// The folder of its files, if it is a pool or a cluster in a folder.
     Optional<Path> folder() throws StorageFailure, IOException;
+
+    /// How the commands that are shown to people reach it from any folder.
+    ///
+    /// @param given the options that it was located with
+    CommandTarget commandTarget(SystemOptions given) throws StorageFailure, IOException;
 
     /// Looks up names in an inventory of this system, and prints addresses with its prefix.
     NameResolver names(Inventory inventory);

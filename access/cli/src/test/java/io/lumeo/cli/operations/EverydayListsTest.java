@@ -87,6 +87,17 @@ class EverydayListsTest {
   }
 
   @Test
+  void theCommandsOfHostShowNameTheirSystem() {
+    lumeo.ok("pool set --read-only true");
+    lumeo.ok("pool set images: --read-only true");
+
+    assertThat(lumeo.ok("host show"))
+        .contains("'lumeo pool set --read-only false --dir %s'".formatted(folder.resolve("lumeo-data")));
+    assertThat(lumeo.ok("host show images"))
+        .contains("'lumeo pool set --read-only false --dir %s'".formatted(folder.resolve("images")));
+  }
+
+  @Test
   void whatDeletingWouldFreeIsCountedOnDemandAndThenShownWithItsAge() {
     assertThat(lumeo.ok("volume list")).containsPattern("photos +volume +1 GiB +192 KiB +- +never");
     assertThat(lumeo.ok("volume list photos --exact")).containsPattern("192 KiB +64 KiB +now");

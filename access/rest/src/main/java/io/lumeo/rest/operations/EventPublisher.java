@@ -19,6 +19,7 @@ import io.lumeo.rest.Events;
 import io.lumeo.rest.Tasks;
 import io.lumeo.rest.operations.AlertResources.AlertView;
 import io.lumeo.rest.operations.RecordResources.AuditView;
+import io.lumeo.storage.CommandTarget;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Outcome;
@@ -77,16 +78,16 @@ public final class EventPublisher implements Monitoring {
   public void look(PollResult look) {
     watch.look(look);
     var statuses = watch.statuses();
-    if (look instanceof PollResult.Seen seen) {
-      publishVolumes(seen.inventory(), statuses);
-    }
     var settings = look.host().settings();
     var member = new Member(settings, Optional.of(look), look::host, true, watch.commandOptions());
+    if (look instanceof PollResult.Seen seen) {
+      publishVolumes(seen.inventory(), statuses, member.commandTarget());
+    }
     events.publish(Events.Type.SYSTEM, SystemView.of(member, statuses, isServed.test(settings)));
   }
 
   /// The first poll is no news.
-  private void publishVolumes(Inventory seen, StatusBoard statuses) {
+  private void publishVolumes(Inventory seen, StatusBoard statuses, CommandTarget commands) {
     var live = seen.volumes().stream().filter(volume -> !NameResolver.isTrashed(volume)).toList();
     var now = live.stream().collect(Collectors.toMap(Volume::uuid, EventPublisher::version));
     var before = volumes.put(seen.system(), now);
@@ -95,7 +96,7 @@ public final class EventPublisher implements Monitoring {
     }
     live.stream()
         .filter(volume -> !version(volume).equals(before.get(volume.uuid())))
-        .map(VolumeView.in(seen, statuses, Map.of()))
+        .map(VolumeView.in(seen, statuses, commands, Map.of()))
         .forEach(view -> events.publish(Events.Type.VOLUME, view));
     before.forEach((uuid, was) -> {
       if (!now.containsKey(uuid)) {

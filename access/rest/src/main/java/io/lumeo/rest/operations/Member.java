@@ -4,6 +4,7 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PollResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.HostSettings;
+import io.lumeo.storage.CommandTarget;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -40,6 +41,11 @@ record Member(
 
   String name() {
     return settings.name();
+  }
+
+  /// How the commands that are shown to people reach it.
+  CommandTarget commandTarget() {
+    return settings.namedTarget(commandOptions);
   }
 
   /// Its driver.

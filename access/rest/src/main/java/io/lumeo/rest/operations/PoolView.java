@@ -4,6 +4,7 @@ import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.alerts.Thresholds;
 import io.lumeo.storage.Capability;
+import io.lumeo.storage.CommandTarget;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
@@ -52,11 +53,11 @@ public record PoolView(
     Pool.@Nullable Options options,
     List<VolumeOption> volumeOptions) {
 
-  static List<PoolView> of(Inventory inventory, StatusBoard statuses) {
-    return inventory.pools().stream().map(pool -> of(inventory, pool, statuses)).toList();
+  static List<PoolView> of(Inventory inventory, StatusBoard statuses, CommandTarget commands) {
+    return inventory.pools().stream().map(pool -> of(inventory, pool, statuses, commands)).toList();
   }
 
-  static PoolView of(Inventory inventory, Pool pool, StatusBoard statuses) {
+  static PoolView of(Inventory inventory, Pool pool, StatusBoard statuses, CommandTarget commands) {
     var metadata = pool.metadata();
     var volumes = inventory.drawingFrom(pool);
     return new PoolView(
@@ -80,7 +81,7 @@ public record PoolView(
             .sum(),
         pool.tags().stream().filter(tag -> !OwnTags.isRecord(tag)).toList(),
         pool.health().state(),
-        pool.health().reason(),
+        commands.reasonOf(pool.health()),
         statuses.of(inventory.system(), pool),
         pool.isThin() ? statuses.poolData() : null,
         pool.isThin() && metadata != null ? statuses.poolMetadata() : null,

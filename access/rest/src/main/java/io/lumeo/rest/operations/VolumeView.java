@@ -7,6 +7,7 @@ import io.lumeo.alerts.StatusBoard;
 import io.lumeo.alerts.Thresholds;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.storage.Capability;
+import io.lumeo.storage.CommandTarget;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
@@ -85,7 +86,7 @@ public record VolumeView(
 
   /// Makes the views of the volumes of one inventory.
   static Function<Volume, VolumeView> in(
-      Inventory inventory, StatusBoard statuses, Map<String, Count> counts) {
+      Inventory inventory, StatusBoard statuses, CommandTarget commands, Map<String, Count> counts) {
     var facts =
         VolumeSelection.snapshots(inventory, Set.of()).stream()
             .collect(Collectors.toMap(SnapshotFacts::uuid, Function.identity()));
@@ -96,7 +97,7 @@ public record VolumeView(
                     Volume::uuid,
                     volume -> OwnTags.trashedNameIn(volume.tags()).orElse(volume.name())));
     return volume ->
-        of(inventory, volume, facts.get(volume.uuid()), names, statuses, counts.get(volume.uuid()));
+        of(inventory, volume, facts.get(volume.uuid()), names, statuses, commands, counts.get(volume.uuid()));
   }
 
   private static VolumeView of(
@@ -104,8 +105,7 @@ public record VolumeView(
       Volume volume,
       @Nullable SnapshotFacts facts,
       Map<String, String> names,
-      StatusBoard statuses,
-      @Nullable Count counted) {
+      StatusBoard statuses, CommandTarget commands, @Nullable Count counted) {
     var fileSystem = volume.fileSystem();
     var mounted = fileSystem == null ? null : fileSystem.usage();
     boolean hasStore = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
@@ -133,7 +133,7 @@ public record VolumeView(
         counted == null ? null : counted.countedAt(),
         volume.capabilities().stream().sorted().toList(),
         volume.health().state(),
-        volume.health().reason(),
+        commands.reasonOf(volume.health()),
         statuses.of(inventory.system(), volume),
         hasStore ? statuses.snapshotStore() : mounted == null ? null : statuses.fileSystem(),
         policy != null,

@@ -3,14 +3,31 @@ package io.lumeo.rest.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.StatusBoard;
+import io.lumeo.storage.CommandTarget;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.HostShell;
+import io.lumeo.storage.Records;
 import io.lumeo.testing.SampleDataPool;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class PoolViewTest {
+  private static final StatusBoard STATUSES = new StatusBoard(List.of(), List.of());
+  private static final CommandTarget DB1 = new CommandTarget(List.of("--host", "db1"), HostShell.LOCAL);
+
+  @Test
+  void theCommandInAReasonNamesItsSystem() {
+    var inventory = SampleDataPool.inventory();
+    var health = new Health(Health.State.FAILED, "it has failed; run 'lumeo pool check'");
+    var failed = Records.with(inventory.pools().getFirst(), "health", health);
+
+    assertThat(PoolView.of(inventory, failed, STATUSES, DB1).healthReason())
+        .isEqualTo("it has failed; run 'lumeo pool check --host db1'");
+  }
+
   @Test
   void whatIsPromisedIsShownInThePoolThatWillHoldIt() {
-    var views = PoolView.of(SampleDataPool.inventory(), new StatusBoard(List.of(), List.of()));
+    var views = PoolView.of(SampleDataPool.inventory(), STATUSES, DB1);
 
     assertThat(views).extracting(PoolView::promisedBytes).containsExactly(0L, 1500L);
   }

@@ -4,6 +4,7 @@ import io.lumeo.commands.Commands;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.Advisor;
+import io.lumeo.storage.CommandTarget;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import java.util.ArrayList;
@@ -40,23 +41,17 @@ public record HostSetup(
 
   /// Recommends commands that find this host of a configuration from any shell.
   public Advisor advisor(Inventory inventory, Configuration configuration) {
-    var options = new ArrayList<>(List.of("--host", name()));
-    options.addAll(configuration.commandOptions());
-    return advisor(inventory, options);
+    return advisor(inventory, settings.namedTarget(configuration.commandOptions()));
   }
 
   /// Recommends changes by the system's last inventory.
   ///
   /// @param options by which a command finds this host; one that has a folder is found by that
   public Advisor advisor(Inventory inventory, List<String> options) {
-    return new Advisor(
-            inventory,
-            system::preview,
-            settings
-                .location()
-                .directory()
-                .map(folder -> List.of("--dir", folder.toString()))
-                .orElse(options))
-        .withShell(settings.location().shell());
+    return advisor(inventory, settings.commandTarget(options));
+  }
+
+  private Advisor advisor(Inventory inventory, CommandTarget target) {
+    return new Advisor(inventory, system::preview, target.options()).withShell(target.shell());
   }
 }

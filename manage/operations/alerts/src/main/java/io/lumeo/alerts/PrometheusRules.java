@@ -1,5 +1,6 @@
 package io.lumeo.alerts;
 
+import io.lumeo.storage.Advice;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -39,8 +40,18 @@ public final class PrometheusRules {
         .append(quoted(template(rule, rule.plainTitle())))
         .append('\n');
     yaml.append("          description: ").append(quoted(rule.meaning())).append('\n');
-    var next = template(rule, String.join("\n", rule.next()));
+    var next = template(rule, String.join("\n", rule.next().stream().map(line -> placed(rule, line)).toList()));
     yaml.append("          next_steps: ").append(quoted(next)).append('\n');
+  }
+
+  /// Prometheus knows a host by its name in the configuration, which need not be one that ssh
+  /// reaches. So a host's own program is not put behind `ssh`, and its comment says where to run it.
+  private static String placed(Rule rule, String line) {
+    boolean isOfHost =
+        Advice.ofLine(line).kind() == Advice.Kind.LOOK
+            && !line.startsWith("lumeo ")
+            && rule.title().contains("{host}");
+    return isOfHost ? line + "; run it on host {host}" : line;
   }
 
   private static String expression(Rule rule, Rule.Step step) {

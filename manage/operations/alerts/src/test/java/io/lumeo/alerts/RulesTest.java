@@ -251,6 +251,14 @@ class RulesTest {
   }
 
   @Test
+  void forPrometheusAHostsOwnProgramSaysWhereItIsRun() {
+    assertThat(PrometheusRules.yaml(Rules.defaults()))
+        .contains("vgs {{ $labels.vg }} # only looks; run it on host {{ $labels.host }}")
+        .contains("lumeo doctor --host {{ $labels.host }} # only looks\"")
+        .contains("journalctl -u lumeo-agent -n 50 # only looks\"");
+  }
+
+  @Test
   void theManualListsTheRulesOfTheTable() throws IOException {
     var file = Repository.path(Path.of("docs/alerts.md"));
     var text = Files.readString(file);

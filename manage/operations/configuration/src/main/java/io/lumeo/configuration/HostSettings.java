@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.storage.CommandTarget;
 import io.lumeo.storage.HostShell;
 import io.lumeo.storage.StorageDriver;
 import java.nio.file.Path;
@@ -32,6 +33,22 @@ public record HostSettings(String name, Location location) {
     return location instanceof Provided(var driver, var options)
         && driver.kind().equals(found.location.kind())
         && driver.isThatOfThisHost(options);
+  }
+
+  /// How commands reach it: by its folder if it has one, else by these options.
+  public CommandTarget commandTarget(List<String> options) {
+    return new CommandTarget(
+        location.directory().map(folder -> List.of("--dir", folder.toString())).orElse(options),
+        location.shell());
+  }
+
+  /// The same by its name.
+  ///
+  /// @param configurationOptions by which a command finds the configuration that has it
+  public CommandTarget namedTarget(List<String> configurationOptions) {
+    var options = new ArrayList<>(List.of("--host", name));
+    options.addAll(configurationOptions);
+    return commandTarget(options);
   }
 
   /// What it is and how it is reached.
