@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,8 +37,8 @@ final class VolumeListing {
   /// The sizes that were put into words: thousands of volumes have few different ones.
   private final Map<Long, String> sizes = new HashMap<>();
 
-  /// When the last system was read; ages are counted up to it.
-  private Instant now = Instant.EPOCH;
+  /// When the first system was read; ages are counted up to it.
+  private Instant now = Instant.MAX;
 
   /// How many snapshots outside the trash the addressed systems, pools or volumes have.
   private long snapshotCount;
@@ -239,7 +240,7 @@ final class VolumeListing {
 
   private List<VolumeRow> rows(
       NameResolver names, List<Volume> volumes, Map<String, Count> counts) {
-    now = names.inventory().takenAt();
+    now = Collections.min(List.of(now, names.inventory().takenAt()));
     var trashed = new HashMap<String, Integer>();
     var snapshots = new HashMap<String, Integer>();
     for (var volume : names.inventory().volumes()) {
@@ -312,8 +313,11 @@ final class VolumeListing {
     if (countedAt == null) {
       return "never";
     }
-    long minutes = countedAt.equals(now) ? 0 : ChronoUnit.MINUTES.between(countedAt, now);
-    return minutes > 0 ? Words.duration(Duration.ofMinutes(minutes)) + " ago" : "now";
+    if (!countedAt.isBefore(now)) {
+      return "now";
+    }
+    long minutes = ChronoUnit.MINUTES.between(countedAt, now);
+    return minutes > 0 ? Words.duration(Duration.ofMinutes(minutes)) + " ago" : "<1 min ago";
   }
 
   private List<String> shown(List<String> tags) {
