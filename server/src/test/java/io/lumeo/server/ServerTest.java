@@ -702,6 +702,9 @@ class ServerTest {
       var running = RunningServer.find(directory).orElseThrow();
       assertThat(running.nbdSocket() != null).isEqualTo(unix);
       assertThat(running.nbdPort() != null).isEqualTo(tcp);
+      assertThat(LumeoInProcess.run("volume export DIR:vol0", directory).output())
+          .contains(unix ? "nbd+unix:///vol0" : "its server was started with --nbd none")
+          .doesNotContain("lumeo up");
     }
   }
 

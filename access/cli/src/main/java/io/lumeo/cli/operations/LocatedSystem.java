@@ -16,6 +16,7 @@ import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.pools.MountGuard;
 import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.rest.client.RunningServer;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
@@ -134,6 +135,19 @@ public record LocatedSystem(
     return given.catalogue().isPresent()
         ? new CommandTarget(given.words(), HostShell.LOCAL)
         : configured().setup().settings().commandTarget(commandOptions(given));
+  }
+
+  @Override
+  public Optional<String> whyServerGivesNoAddress() throws StorageFailure, IOException {
+    var pool = folder().filter(PoolLocation::holdsPool);
+    if (pool.isEmpty()) {
+      return Optional.empty();
+    }
+    return RunningServer.find(pool.get())
+        .map(server ->
+            server.nbdSocket() == null && server.nbdPort() == null
+                ? "its server was started with --nbd none; stop it, and start it with --nbd unix"
+                : "its server tells no address while the pool has only snapshots; clone one, or make a volume");
   }
 
   @Override

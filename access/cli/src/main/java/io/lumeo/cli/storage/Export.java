@@ -1,11 +1,13 @@
 package io.lumeo.cli.storage;
 
+import io.lumeo.cli.storage.StorageSystems.Target;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.RbdAddress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.Words;
+import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,10 +28,10 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
 
   /// @param place the folder of its system, else the options that name it, as words for a shell
   /// @throws StorageFailure.Unreachable if no client can reach the volume now
-  static Export of(NameResolver names, Volume volume, String place) throws StorageFailure {
+  static Export of(Target target, NameResolver names, Volume volume, String place) throws StorageFailure, IOException {
     var address = volume.attributes().address();
     if (address == null) {
-      throw unreachable(names, volume, place);
+      throw unreachable(target, names, volume, place);
     }
     boolean failsOver =
         address.startsWith("nbd")
@@ -62,10 +64,13 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
     return lines;
   }
 
-  private static StorageFailure unreachable(NameResolver names, Volume volume, String place) {
+  private static StorageFailure unreachable(Target target, NameResolver names, Volume volume, String place) throws StorageFailure, IOException {
     var name = names.address(volume).quoted();
-    var remedy =
-        names
+    var why = target.whyServerGivesNoAddress();
+    if (why.isPresent()) {
+      return new StorageFailure.Unreachable("%s has no address: %s".formatted(name, why.get()));
+    }
+    var remedy = names
             .inventory()
             .pool(volume.pool())
             .map(pool -> pool.traits().remedies().commands().get("activate"))

@@ -47,6 +47,9 @@ public interface StorageSystems {
     /// @param given the options that it was located with
     CommandTarget commandTarget(SystemOptions given) throws StorageFailure, IOException;
 
+    /// Why its server gives a volume no address, and what to do; empty if no server runs for it.
+    Optional<String> whyServerGivesNoAddress() throws StorageFailure, IOException;
+
     /// Looks up names in an inventory of this system, and prints addresses with its prefix.
     NameResolver names(Inventory inventory);
 
