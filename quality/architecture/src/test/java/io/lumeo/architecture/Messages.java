@@ -32,8 +32,10 @@ final class Messages {
               + "|buckets|doctor/InventoryChecks"
               + "|cluster/(datanode|driver|gateway|master|metadata|network|protocol|store)"
               + "|cluster/node/(\\w+Wiring|DiskFolders|HeartbeatWatch|OpenDisks|RevertCheck)"
-              + "|thin/(Volumes?|VolumeRules|Pool|PoolFiles|PoolState|Catalogue|Superblock|PoolMetadata)\\b"
-              + "|persistentdata/(BlockChecksum|BTreeNode|TransactionManager)\\b"
+              + "|thin/(Volumes?|VolumeRules|Pool|PoolFiles|PoolState|Catalogue|Superblock|PoolMetadata"
+              + "|DeviceTrees|MappingNode|MetadataCheck)\\b"
+              + "|persistentdata/(Block(Cache|Checksum|Kind)|BTree(Difference|Node)|\\w+SpaceMap"
+              + "|OverflowTree|TransactionManager)\\b"
               + "|server/(ServedPool|PoolExports)).*");
 
   /// Classes among them that write for other readers.
