@@ -56,7 +56,7 @@ groups:
         annotations:
           summary: "Volume group {{ $labels.vg }} on {{ $labels.host }} misses {{ $value }} of its devices"
           description: "Volumes on them are lost or without redundancy, and the group can hardly be changed."
-          next_steps: "pvs -o+pv_missing,pv_uuid # only looks\nBring the device back (cable, multipath, power). If a label was overwritten, see \"A group's metadata is lost\" in the handbook.\nlumeo doctor --host {{ $labels.host }} # only looks\nDo not take it out of the group before you know what lies there."
+          next_steps: "pvs -o+pv_missing,pv_uuid # only looks; run it on host {{ $labels.host }}\nBring the device back (cable, multipath, power). If a label was overwritten, see \"A group's metadata is lost\" in the handbook.\nlumeo doctor --host {{ $labels.host }} # only looks\nDo not take it out of the group before you know what lies there."
       - alert: DeviceDuplicate
         expr: "lumeo_trouble{code=\"device-duplicate\"} >= 1"
         for: 120s
@@ -165,7 +165,7 @@ groups:
         annotations:
           summary: "Snapshot {{ $labels.vg }}/{{ $labels.lv }} on {{ $labels.host }} is invalid"
           description: "Its store overflowed: what it held is lost and cannot be brought back. The origin is not harmed, but there is no way back to that moment."
-          next_steps: "lvs -o+lv_snapshot_invalid,origin {{ $labels.vg }}/{{ $labels.lv }} # only looks\nTake a new snapshot with a larger store."
+          next_steps: "lvs -o+lv_snapshot_invalid,origin {{ $labels.vg }}/{{ $labels.lv }} # only looks; run it on host {{ $labels.host }}\nTake a new snapshot with a larger store."
       - alert: PoolMetadataFull
         expr: "lumeo_thin_pool_metadata_used_bytes / lumeo_thin_pool_metadata_size_bytes >= 0.7"
         labels:
@@ -255,7 +255,7 @@ groups:
         annotations:
           summary: "File system {{ $labels.mountpoint }} on {{ $labels.host }} has only {{ $value | humanizePercentage }} left"
           description: "Programs that write there will fail, even if the pool below has room."
-          next_steps: "df -h {{ $labels.mountpoint }} # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
+          next_steps: "df -h {{ $labels.mountpoint }} # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host {{ $labels.host }} # only looks"
       - alert: FileSystemFull
         expr: "lumeo_filesystem_avail_bytes / lumeo_filesystem_size_bytes < 0.05"
         labels:
@@ -264,7 +264,7 @@ groups:
         annotations:
           summary: "File system {{ $labels.mountpoint }} on {{ $labels.host }} has only {{ $value | humanizePercentage }} left"
           description: "Programs that write there will fail, even if the pool below has room."
-          next_steps: "df -h {{ $labels.mountpoint }} # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
+          next_steps: "df -h {{ $labels.mountpoint }} # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host {{ $labels.host }} # only looks"
       - alert: VolumeSuspended
         expr: "lumeo_trouble{code=\"volume-suspended\"} >= 1"
         for: 120s
@@ -363,7 +363,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is to be extended by LVM, and LVM will not do it"
           description: "LVM extends a pool only if its profile tells it to and dmeventd monitors it: this one will fill to the end."
-          next_steps: "lvs -o+lv_profile,seg_monitor {{ $labels.vg }}/{{ $labels.pool }} # only looks\nsystemctl status lvm2-monitor # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
+          next_steps: "lvs -o+lv_profile,seg_monitor {{ $labels.vg }}/{{ $labels.pool }} # only looks; run it on host {{ $labels.host }}\nsystemctl status lvm2-monitor # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host {{ $labels.host }} # only looks"
       - alert: PoolNotExtended
         expr: "lumeo_trouble{code=\"pool-not-extended\"} >= 1"
         for: 120s
@@ -382,7 +382,7 @@ groups:
         annotations:
           summary: "Volume group {{ $labels.vg }} on {{ $labels.host }} has free only {{ $value | humanizePercentage }} of what its next extension needs"
           description: "The next automatic extension in this group, which leaves the reserve alone, will be smaller than its step or fail, and its pool or snapshot will then fill."
-          next_steps: "vgs {{ $labels.vg }} # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
+          next_steps: "vgs {{ $labels.vg }} # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host {{ $labels.host }} # only looks"
       - alert: PoolOverProvisioned
         expr: "lumeo_trouble{code=\"pool-over-provisioned\"} >= 1"
         for: 120s
@@ -1027,7 +1027,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is full in {{ $value | humanizeDuration }} at the rate of the last minutes"
           description: "Something writes much faster than usual; when the pool is full, writes to all of its volumes fail."
-          next_steps: "iostat -x 5 3 # only looks\nFind and stop the writer, or extend at once."
+          next_steps: "iostat -x 5 3 # only looks; run it on host {{ $labels.host }}\nFind and stop the writer, or extend at once."
       - alert: FileSystemFullSoon
         expr: "lumeo_filesystem_time_to_full_seconds{quantile=\"0.1\"} < 604800"
         for: 300s
@@ -1037,7 +1037,7 @@ groups:
         annotations:
           summary: "File system {{ $labels.mountpoint }} on {{ $labels.host }} may be full in {{ $value | humanizeDuration }}"
           description: "By its growth so far there is one chance in ten that it is full by then."
-          next_steps: "df -h {{ $labels.mountpoint }} # only looks\nPlan an extension, or remove what is no longer needed."
+          next_steps: "df -h {{ $labels.mountpoint }} # only looks; run it on host {{ $labels.host }}\nPlan an extension, or remove what is no longer needed."
       - alert: FileSystemFillingFast
         expr: "lumeo_filesystem_burn_time_to_full_seconds < 1800"
         labels:
@@ -1046,7 +1046,7 @@ groups:
         annotations:
           summary: "File system {{ $labels.mountpoint }} on {{ $labels.host }} is full in {{ $value | humanizeDuration }} at the rate of the last minutes"
           description: "Something writes much faster than usual; when it is full, programs that write there fail."
-          next_steps: "lsof -w +D {{ $labels.mountpoint }} # only looks\nFind and stop the writer, or extend at once."
+          next_steps: "lsof -w +D {{ $labels.mountpoint }} # only looks; run it on host {{ $labels.host }}\nFind and stop the writer, or extend at once."
       - alert: PolicyMatchesNothing
         expr: "lumeo_policy_volumes < 1"
         for: 900s
@@ -1150,7 +1150,7 @@ groups:
         annotations:
           summary: "What is known of host {{ $labels.host }} is {{ $value | humanizeDuration }} old"
           description: "Alerts and forecasts of it speak of the past."
-          next_steps: "lumeo host show --host {{ $labels.host }} # only looks\nA command that hangs there often waits for a dead device.\nps -eo state,pid,args | grep ^D # only looks"
+          next_steps: "lumeo host show --host {{ $labels.host }} # only looks\nA command that hangs there often waits for a dead device.\nps -eo state,pid,args | grep ^D # only looks; run it on host {{ $labels.host }}"
       - alert: MetricAbsent
         expr: "absent(lumeo_host_up) >= 1"
         for: 300s
@@ -1170,7 +1170,7 @@ groups:
         annotations:
           summary: "Volume {{ $labels.vg }}/{{ $labels.lv }} on {{ $labels.host }} does {{ $value | humanizePercentage }} fewer operations than usual at this time"
           description: "It is asked for work and gets less done than its baseline: a slow device, a rebuild, or too many snapshots."
-          next_steps: "iostat -x 5 3 # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
+          next_steps: "iostat -x 5 3 # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host {{ $labels.host }} # only looks"
       - alert: LatencyHigh
         expr: "lumeo_volume_latency_seconds >= 0.1"
         for: 300s
@@ -1180,7 +1180,7 @@ groups:
         annotations:
           summary: "Operations on volume {{ $labels.vg }}/{{ $labels.lv }} on {{ $labels.host }} take {{ $value | humanizeDuration }}"
           description: "Whatever waits for this volume is slow."
-          next_steps: "iostat -x 5 3 # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
+          next_steps: "iostat -x 5 3 # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host {{ $labels.host }} # only looks"
       - alert: PlanUnfinished
         expr: "lumeo_unfinished_plans >= 1"
         for: 900s

@@ -177,15 +177,22 @@ class EverydayListsTest {
   }
 
   @Test
-  void aReportThatNoAgentKeepsCurrentSaysSo() throws IOException, InterruptedException {
+  void aReportIsOfAllSystemsOrOfOneAndSaysWhenNoAgentKeepsItCurrent() throws IOException, InterruptedException {
     WarmUp.in(folder).agent(Watch.factory("1"));
 
     var report = lumeo.run("report", "--config", folder.resolve("rehearsal/lumeo.yaml").toString());
 
     assertThat(report.out()).contains("rehearsal");
     assertThat(report.err()).contains("no agent runs");
-    assertThat(lumeo.run("report", folder.resolve("rehearsal") + ":").out()).isEqualTo(report.out());
-    assertThat(lumeo.run("report", "images:").out()).contains("### images", "hosts answer: 1 of 1");
+    
+    var file = folder.resolve("rehearsal/lumeo.yaml");
+    var pool = "hosts:\n  - {name: images, kind: pool, folder: %s/images}\n".formatted(folder);
+    Files.writeString(file, Files.readString(file).replace("hosts:\n", pool));
+    for (var system : List.of("images:", folder + "/images:")) {
+      assertThat(lumeo.run("report", system, "--config", file.toString()).out())
+          .contains("### images", "hosts answer: 1 of 1")
+          .doesNotContain("### rehearsal");
+    }
     lumeo.fails(3, "no configuration has the system far", "report far:");
   }
 
