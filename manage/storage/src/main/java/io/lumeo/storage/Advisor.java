@@ -131,8 +131,14 @@ public final class Advisor {
 
   /// What a volume has mapped says nothing of what its purge frees if it may share those blocks.
   private Optional<Advice> purge(List<Volume> trash) {
-    var origins = inventory.volumes().stream().flatMap(it -> Stream.ofNullable(it.origin())).collect(Collectors.toSet());
-    var known = trash.stream().filter(it -> countedBytes(it).isPresent() || !mayShare(it, origins)).toList();
+    var origins =
+        inventory.volumes().stream()
+            .flatMap(it -> Stream.ofNullable(it.origin()))
+            .collect(Collectors.toSet());
+    var known =
+        trash.stream()
+            .filter(it -> countedBytes(it).isPresent() || !mayShare(it, origins))
+            .toList();
     return best(
             known.stream(),
             it -> countedBytes(it).orElseGet(() -> it.data() == null ? 0 : it.data().usedBytes()),
@@ -342,7 +348,8 @@ public final class Advisor {
   /// A step for a person to decide. If it ends in a colon and a command of Lumeo's, that gets the
   /// options by which it finds the system.
   public Advice manual(String text) {
-    return Advice.manual(text.contains(BEFORE_COMMAND) ? CommandTarget.followedBy(text, options) : text);
+    return Advice.manual(
+        text.contains(BEFORE_COMMAND) ? CommandTarget.followedBy(text, options) : text);
   }
 
   /// The largest extension up to `moreBytes` that is accepted. Only the planner knows what reserve,
@@ -406,8 +413,6 @@ public final class Advisor {
     // A driver's own tool does not know Lumeo's options.
     return command.startsWith("lumeo ") ? CommandTarget.followedBy(command, options) : command;
   }
-
-  
 
   /// A planner does not know how its system is addressed, and its commands would reach a namesake
   /// on this machine. One at the end is completed, and those within the text are left out.

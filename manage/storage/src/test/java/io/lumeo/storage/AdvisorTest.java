@@ -108,7 +108,9 @@ class AdvisorTest {
   @Test
   void whatMayShareAllItsBlocksIsCountedAndNotPurgedForSpace() {
     var clone = Records.with(trashed("clone", null), "origin", "web");
-    var orphan = thin("orphan", null, 1).withTags(new TreeSet<>(Set.of(OwnTags.trash("orphan"), OwnTags.CLONE)));
+    var orphan =
+        thin("orphan", null, 1)
+            .withTags(new TreeSet<>(Set.of(OwnTags.trash("orphan"), OwnTags.CLONE)));
     var snapshot = trashed("monday", "web");
     var origin = trashed("web", null);
 

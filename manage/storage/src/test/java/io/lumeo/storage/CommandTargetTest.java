@@ -9,8 +9,10 @@ class CommandTargetTest {
   @Test
   void theCommandsOfAReasonReachTheirSystem() {
     var target =
-        new CommandTarget(List.of("--host", "db1", "--config", "/$1.yaml"), new HostShell("me@db1", true));
-    var reason = "'web' is LVM's; run `lvchange --refresh vg/web`, `lumeo lvm pool repair vg/p` or 'lumeo pool check'";
+        new CommandTarget(
+            List.of("--host", "db1", "--config", "/$1.yaml"), new HostShell("me@db1", true));
+    var reason =
+        "'web' is LVM's; run `lvchange --refresh vg/web`, `lumeo lvm pool repair vg/p` or 'lumeo pool check'";
 
     assertThat(target.reasonOf(new Health(Health.State.DEGRADED, reason)))
         .isEqualTo(

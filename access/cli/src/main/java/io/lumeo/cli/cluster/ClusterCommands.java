@@ -507,7 +507,8 @@ public final class ClusterCommands {
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "FOUND", description = "As 'lumeo cluster restore' lists it.")
           String found,
-      @Parameters(paramLabel = "NAME", description = "The new volume: [SYSTEM:]VOLUME.") Address volume,
+      @Parameters(paramLabel = "NAME", description = "The new volume: [SYSTEM:]VOLUME.")
+          Address volume,
       @Option(
               names = "--over",
               paramLabel = "SNAPSHOT",
@@ -518,7 +519,8 @@ public final class ClusterCommands {
     var named = over == null || over.system().isEmpty() ? volume : over;
     if (!volume.system().isEmpty() && !volume.system().equals(named.system())) {
       throw new StorageFailure.InvalidArgument(
-          "%s and %s name different systems; both must be in one cluster".formatted(volume.quoted(), named.quoted()));
+          "%s and %s name different systems; both must be in one cluster"
+              .formatted(volume.quoted(), named.quoted()));
     }
     var cluster = ChosenCluster.of(options, named, systems, console);
     var name = volume.path();

@@ -81,7 +81,8 @@ record AuditCommands(OperationsSession session) {
   @Command(
       name = "list",
       description = "Lists what was decided and done, refused and dry ones too, the latest first.")
-  void list(@Mixin ConfigurationOptions options, @Mixin AuditFilter filter) throws StorageFailure, IOException {
+  void list(@Mixin ConfigurationOptions options, @Mixin AuditFilter filter)
+      throws StorageFailure, IOException {
     int limit = filter.limit();
     var target = AuditTarget.of(filter.target(), options, session);
     var now = session.now();
@@ -91,9 +92,7 @@ record AuditCommands(OperationsSession session) {
     if (target != null) {
       naming = find(configuration, target.names().map(AuditNames::mentioning).toList());
       queries =
-          target.objects(naming)
-              .map(object -> filter.query(Optional.of(object), now))
-              .toList();
+          target.objects(naming).map(object -> filter.query(Optional.of(object), now)).toList();
     }
     var lines = find(configuration, queries).stream().limit(limit).toList();
     var names = new AuditNames(Stream.concat(lines.stream(), naming.stream()).toList());

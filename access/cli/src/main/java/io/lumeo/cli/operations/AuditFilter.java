@@ -24,7 +24,10 @@ final class AuditFilter {
       description = "Only this, or all that begin so when it ends with a dot: snapshot.")
   private @Nullable String verb;
 
-  @Option(names = "--target", paramLabel = "NAME", description = "Only about this name, address or uuid.")
+  @Option(
+      names = "--target",
+      paramLabel = "NAME",
+      description = "Only about this name, address or uuid.")
   private @Nullable String target;
 
   @Option(

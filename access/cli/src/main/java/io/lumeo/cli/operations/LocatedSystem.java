@@ -122,7 +122,8 @@ public record LocatedSystem(
   @Override
   public Optional<Path> folder() throws StorageFailure, IOException {
     return known.isPresent()
-        ? configured().setup().settings().location().mountFolder() : Address.folderOf(name);
+        ? configured().setup().settings().location().mountFolder()
+        : Address.folderOf(name);
   }
 
   @Override

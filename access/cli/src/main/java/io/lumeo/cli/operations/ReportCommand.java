@@ -36,7 +36,8 @@ final class ReportCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "REPORT",
-      description = "A report of the configuration, or SYSTEM: for all of one system (default: all of everything).")
+      description =
+          "A report of the configuration, or SYSTEM: for all of one system (default: all of everything).")
   private @Nullable String name;
 
   // Not ConfigurationOptions: a report has its own formats.
@@ -79,11 +80,14 @@ final class ReportCommand implements Callable<Integer> {
       var covered = session.covered(new SystemOptions(directory, file), system);
       return report(covered.configuration(), allOf(new Glob(covered.host())));
     }
-    var read = ConfigurationFile.chosen(file, Optional.ofNullable(directory), session.environment()).read();
+    var read =
+        ConfigurationFile.chosen(file, Optional.ofNullable(directory), session.environment())
+            .read();
     return report(read, name == null ? allOf(Glob.ANY) : configured(read));
   }
 
-  private int report(Configuration read, ReportSettings settings) throws StorageFailure, IOException {
+  private int report(Configuration read, ReportSettings settings)
+      throws StorageFailure, IOException {
     var environment = session.environment();
     var state = environment.stateOf(read, "samples");
     if (state.isEmpty()) {
@@ -108,12 +112,13 @@ final class ReportCommand implements Callable<Integer> {
   }
 
   private static ReportSettings allOf(Glob hosts) {
-      return new ReportSettings(
-          "now",
-          new TimetableSettings("@daily", ZoneOffset.UTC, Duration.ZERO, Optional.empty()),
-          Format.MARKDOWN,
-          EnumSet.allOf(Content.class),
-          List.of(hosts), List.of());
+    return new ReportSettings(
+        "now",
+        new TimetableSettings("@daily", ZoneOffset.UTC, Duration.ZERO, Optional.empty()),
+        Format.MARKDOWN,
+        EnumSet.allOf(Content.class),
+        List.of(hosts),
+        List.of());
   }
 
   private ReportSettings configured(Configuration read) throws StorageException {

@@ -28,7 +28,8 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
 
   /// @param place the folder of its system, else the options that name it, as words for a shell
   /// @throws StorageFailure.Unreachable if no client can reach the volume now
-  static Export of(Target target, NameResolver names, Volume volume, String place) throws StorageFailure, IOException {
+  static Export of(Target target, NameResolver names, Volume volume, String place)
+      throws StorageFailure, IOException {
     var address = volume.attributes().address();
     if (address == null) {
       throw unreachable(target, names, volume, place);
@@ -64,13 +65,16 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
     return lines;
   }
 
-  private static StorageFailure unreachable(Target target, NameResolver names, Volume volume, String place) throws StorageFailure, IOException {
+  private static StorageFailure unreachable(
+      Target target, NameResolver names, Volume volume, String place)
+      throws StorageFailure, IOException {
     var name = names.address(volume).quoted();
     var why = target.whyServerGivesNoAddress();
     if (why.isPresent()) {
       return new StorageFailure.Unreachable("%s has no address: %s".formatted(name, why.get()));
     }
-    var remedy = names
+    var remedy =
+        names
             .inventory()
             .pool(volume.pool())
             .map(pool -> pool.traits().remedies().commands().get("activate"))

@@ -63,7 +63,8 @@ final class HostCommands {
     printer.document(found, () -> print(printer, found, devices, complaints));
   }
 
-  private static void print(Printer printer, Inventory found, boolean devices, List<String> complaints) {
+  private static void print(
+      Printer printer, Inventory found, boolean devices, List<String> complaints) {
 
     if (found.pools().isEmpty()) {
       printer.line(

@@ -168,7 +168,8 @@ final class VolumeCommands {
             options,
             address,
             (target, names) ->
-                Export.of(target, names, names.volumeOrSnapshot(address.path()), place(target, options)));
+                Export.of(
+                    target, names, names.volumeOrSnapshot(address.path()), place(target, options)));
     var printer = session.printer(options);
     printer.document(export, () -> export.lines().forEach(printer::line));
   }

@@ -92,9 +92,11 @@ class EverydayListsTest {
     lumeo.ok("pool set images: --read-only true");
 
     assertThat(lumeo.ok("host show"))
-        .contains("'lumeo pool set --read-only false --dir %s'".formatted(folder.resolve("lumeo-data")));
+        .contains(
+            "'lumeo pool set --read-only false --dir %s'".formatted(folder.resolve("lumeo-data")));
     assertThat(lumeo.ok("host show images"))
-        .contains("'lumeo pool set --read-only false --dir %s'".formatted(folder.resolve("images")));
+        .contains(
+            "'lumeo pool set --read-only false --dir %s'".formatted(folder.resolve("images")));
   }
 
   @Test
@@ -177,14 +179,15 @@ class EverydayListsTest {
   }
 
   @Test
-  void aReportIsOfAllSystemsOrOfOneAndSaysWhenNoAgentKeepsItCurrent() throws IOException, InterruptedException {
+  void aReportIsOfAllSystemsOrOfOneAndSaysWhenNoAgentKeepsItCurrent()
+      throws IOException, InterruptedException {
     WarmUp.in(folder).agent(Watch.factory("1"));
 
     var report = lumeo.run("report", "--config", folder.resolve("rehearsal/lumeo.yaml").toString());
 
     assertThat(report.out()).contains("rehearsal");
     assertThat(report.err()).contains("no agent runs");
-    
+
     var file = folder.resolve("rehearsal/lumeo.yaml");
     var pool = "hosts:\n  - {name: images, kind: pool, folder: %s/images}\n".formatted(folder);
     Files.writeString(file, Files.readString(file).replace("hosts:\n", pool));

@@ -106,13 +106,17 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
 
   private Answer pools(Call call) throws IOException {
     var member = systems.member(call);
-    return Answer.ok(member.inventory().map(seen -> PoolView.of(seen, systems.statuses(), member.commandTarget())).orElse(List.of()));
+    return Answer.ok(
+        member
+            .inventory()
+            .map(seen -> PoolView.of(seen, systems.statuses(), member.commandTarget()))
+            .orElse(List.of()));
   }
 
   private Answer pool(Call call) throws StorageFailure, IOException {
     var member = systems.member(call);
-var seen = member.seen();
-var pool = new NameResolver(seen).pool(call.segment("pool"));
+    var seen = member.seen();
+    var pool = new NameResolver(seen).pool(call.segment("pool"));
     return Answer.ok(PoolView.of(seen, pool, systems.statuses(), member.commandTarget()));
   }
 
@@ -125,7 +129,12 @@ var pool = new NameResolver(seen).pool(call.segment("pool"));
                 seen.volumes().stream()
                     .filter(volume ->
                         volume.isSnapshot() == snapshots && !NameResolver.isTrashed(volume))
-                    .map(VolumeView.in(seen, systems.statuses(), member.commandTarget(), systems.counts(member, seen)))
+                    .map(
+                        VolumeView.in(
+                            seen,
+                            systems.statuses(),
+                            member.commandTarget(),
+                            systems.counts(member, seen)))
                     .toList())
             .orElse(List.of());
     // Two groups of a host may have one name; only then is the uuid part of the position.
@@ -147,7 +156,8 @@ var pool = new NameResolver(seen).pool(call.segment("pool"));
         call.flag(USAGE)
             ? systems.count(member, seen, Set.of(volume.uuid()), call)
             : systems.counts(member, seen);
-    return Answer.ok(VolumeView.in(seen, systems.statuses(), member.commandTarget(), counts).apply(volume));
+    return Answer.ok(
+        VolumeView.in(seen, systems.statuses(), member.commandTarget(), counts).apply(volume));
   }
 
   private Answer trash(Call call) throws IOException {

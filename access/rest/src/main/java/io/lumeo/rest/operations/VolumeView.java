@@ -86,7 +86,10 @@ public record VolumeView(
 
   /// Makes the views of the volumes of one inventory.
   static Function<Volume, VolumeView> in(
-      Inventory inventory, StatusBoard statuses, CommandTarget commands, Map<String, Count> counts) {
+      Inventory inventory,
+      StatusBoard statuses,
+      CommandTarget commands,
+      Map<String, Count> counts) {
     var facts =
         VolumeSelection.snapshots(inventory, Set.of()).stream()
             .collect(Collectors.toMap(SnapshotFacts::uuid, Function.identity()));
@@ -97,7 +100,14 @@ public record VolumeView(
                     Volume::uuid,
                     volume -> OwnTags.trashedNameIn(volume.tags()).orElse(volume.name())));
     return volume ->
-        of(inventory, volume, facts.get(volume.uuid()), names, statuses, commands, counts.get(volume.uuid()));
+        of(
+            inventory,
+            volume,
+            facts.get(volume.uuid()),
+            names,
+            statuses,
+            commands,
+            counts.get(volume.uuid()));
   }
 
   private static VolumeView of(
@@ -105,7 +115,9 @@ public record VolumeView(
       Volume volume,
       @Nullable SnapshotFacts facts,
       Map<String, String> names,
-      StatusBoard statuses, CommandTarget commands, @Nullable Count counted) {
+      StatusBoard statuses,
+      CommandTarget commands,
+      @Nullable Count counted) {
     var fileSystem = volume.fileSystem();
     var mounted = fileSystem == null ? null : fileSystem.usage();
     boolean hasStore = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;

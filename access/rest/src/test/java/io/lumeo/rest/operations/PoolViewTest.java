@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 
 class PoolViewTest {
   private static final StatusBoard STATUSES = new StatusBoard(List.of(), List.of());
-  private static final CommandTarget DB1 = new CommandTarget(List.of("--host", "db1"), HostShell.LOCAL);
+  private static final CommandTarget DB1 =
+      new CommandTarget(List.of("--host", "db1"), HostShell.LOCAL);
 
   @Test
   void theCommandInAReasonNamesItsSystem() {

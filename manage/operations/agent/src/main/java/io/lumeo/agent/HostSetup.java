@@ -7,7 +7,6 @@ import io.lumeo.storage.Advisor;
 import io.lumeo.storage.CommandTarget;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 

@@ -40,12 +40,15 @@ public final class PrometheusRules {
         .append(quoted(template(rule, rule.plainTitle())))
         .append('\n');
     yaml.append("          description: ").append(quoted(rule.meaning())).append('\n');
-    var next = template(rule, String.join("\n", rule.next().stream().map(line -> placed(rule, line)).toList()));
+    var next =
+        template(
+            rule, String.join("\n", rule.next().stream().map(line -> placed(rule, line)).toList()));
     yaml.append("          next_steps: ").append(quoted(next)).append('\n');
   }
 
   /// Prometheus knows a host by its name in the configuration, which need not be one that ssh
-  /// reaches. So a host's own program is not put behind `ssh`, and its comment says where to run it.
+  /// reaches. So a host's own program is not put behind `ssh`, and its comment says where to run
+  /// it.
   private static String placed(Rule rule, String line) {
     boolean isOfHost =
         Advice.ofLine(line).kind() == Advice.Kind.LOOK

@@ -32,7 +32,8 @@ public record PoolReport(
 
   /// Whether it has no space left for writes. A group that is all given out is not in trouble.
   boolean isFull() {
-    return health.state() == Health.State.OUT_OF_SPACE || (canFill() && data.sizeBytes() > 0 && data.freeBytes() == 0);
+    return health.state() == Health.State.OUT_OF_SPACE
+        || (canFill() && data.sizeBytes() > 0 && data.freeBytes() == 0);
   }
 
   boolean canFill() {

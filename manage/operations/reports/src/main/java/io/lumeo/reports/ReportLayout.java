@@ -70,7 +70,8 @@ final class ReportLayout {
         .findFirst()
         .map(pool -> new Figure("now", pool.name() + " is out of space"))
         .or(() -> withoutDate(Status.CRITICAL))
-        .or(() -> data.firstToBeFull().stream()
+        .or(() ->
+            data.firstToBeFull().stream()
                 .findFirst()
                 .map(first ->
                     new Figure(date(first.full().early()), first.pool().name() + " may be full")))
@@ -85,7 +86,8 @@ final class ReportLayout {
         .filter(pool -> pool.usageLevel() == level)
         .filter(pool -> pool.growth() == null || pool.growth().full() == null)
         .max(Comparator.comparingDouble(PoolReport::fullness))
-        .map(pool -> new Figure(Words.percent(pool.fullness()), pool.name() + " is past its threshold"));
+        .map(pool ->
+            new Figure(Words.percent(pool.fullness()), pool.name() + " is past its threshold"));
   }
 
   private String count(Severity severity) {

@@ -114,7 +114,8 @@ class MarkdownReportTest {
     var dated = pool("old", 50, 0, SampleReport.growth());
     var steady = pool("steady", 50, 0, growth(SampleReport.growth().forecast()));
 
-    assertThat(reportOf(dated, pool("new", 96, 0, growth(List.of())))).contains("new is past its threshold");
+    assertThat(reportOf(dated, pool("new", 96, 0, growth(List.of()))))
+        .contains("new is past its threshold");
     assertThat(reportOf(dated, pool("new", 85, 0, growth(List.of())))).contains("old may be full");
     assertThat(reportOf(steady)).contains("pool full within sight: none");
   }
@@ -125,11 +126,29 @@ class MarkdownReportTest {
 
   private static PoolReport pool(String name, long used, long metadataUsed, Growth growth) {
     var levels = new Thresholds(0.8, 0.9);
-    return new PoolReport(name, "pool", new Usage(100, used), levels, new Usage(100, metadataUsed), levels, Health.ok(), Status.OK, growth);
+    return new PoolReport(
+        name,
+        "pool",
+        new Usage(100, used),
+        levels,
+        new Usage(100, metadataUsed),
+        levels,
+        Health.ok(),
+        Status.OK,
+        growth);
   }
 
   private static String reportOf(PoolReport... pools) {
-    var host = new HostReport("db1", true, SampleReport.NOW, List.of(pools), List.of(), List.of(), List.of(), List.of());
+    var host =
+        new HostReport(
+            "db1",
+            true,
+            SampleReport.NOW,
+            List.of(pools),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of());
     return MarkdownReport.of(Records.with(SampleReport.empty(), "hosts", List.of(host)));
   }
 

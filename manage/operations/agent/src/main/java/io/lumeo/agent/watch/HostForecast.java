@@ -205,10 +205,15 @@ public record HostForecast(
 
   private Optional<Purchase.Item> item(Volume volume) {
     var usage = volume.fileSystem() == null ? null : volume.fileSystem().usage();
-    return item(volume.uuid(), Measure.FILE_SYSTEM_USED, volume.sizeBytes(), usage == null ? 0 : usage.usedBytes());
+    return item(
+        volume.uuid(),
+        Measure.FILE_SYSTEM_USED,
+        volume.sizeBytes(),
+        usage == null ? 0 : usage.usedBytes());
   }
 
   private Optional<Purchase.Item> item(String uuid, Measure used, long sizeBytes, long usedBytes) {
-    return outlook(uuid, used).map(outlook -> new Purchase.Item(outlook, (double) sizeBytes, (double) usedBytes));
+    return outlook(uuid, used)
+        .map(outlook -> new Purchase.Item(outlook, (double) sizeBytes, (double) usedBytes));
   }
 }
