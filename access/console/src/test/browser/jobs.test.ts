@@ -19,14 +19,15 @@ test('whoever closes a dialog is where it was opened, and whoever comes next see
 
   await visit.go('/settings/configuration');
   await page.locator('.editor').waitFor();
-  await page.context().clearCookies(); // as when the session ends
-  await visit.go('/audit');
-  await page.getByRole('heading', { name: 'Sign in to Lumeo' }).waitFor();
+  await visit.signOut(async () => {
+    await page.context().clearCookies(); // as when the session expires
+    await visit.setOut('/audit');
+  });
   await visit.signIn('viewer');
   await visit.go('/settings/configuration');
   await page.locator('main .failure').first().waitFor();
   expect(await page.locator('.editor').count()).toBe(0);
-  visit.forgive(/40[13] \(/);
+  visit.forgive(/403 \(/);
   await visit.end();
 });
 
@@ -47,10 +48,8 @@ test('people change their own password, and sign in with the new one', async ({ 
   await page.getByRole('button', { name: 'Change password' }).click();
   await page.getByLabel('The one you have').fill(PASSWORD);
   await page.getByLabel('The new one').fill(`another ${PASSWORD}`);
-  await page.getByRole('dialog').getByRole('button', { name: 'Change password' }).click();
-  await page.getByRole('heading', { name: 'Sign in to Lumeo' }).waitFor();
+  await visit.signOut(() => page.getByRole('dialog').getByRole('button', { name: 'Change password' }).click());
   await visit.signIn('new', `another ${PASSWORD}`);
-  visit.forgive(/401 \(Unauthorized\)/);
   await visit.end();
   await api('DELETE', '/users/new');
 });
@@ -266,15 +265,13 @@ test('whom the provider knows needs no password, and comes back to where it was'
   expect(new URL(page.url()).pathname).toBe('/volumes');
   expect(new URL(page.url()).search).toBe('');
   await page.locator('nav').getByText('ada').waitFor();
-  await page.getByRole('button', { name: 'Sign out' }).click();
-  await page.getByRole('heading', { name: 'Sign in to Lumeo' }).waitFor();
-  visit.forgive(/401 \(Unauthorized\)/);
+  await visit.signOut();
+  visit.forgive(/401 \(Unauthorized\)/); // from before it signed in
   visit.forgive(/asked elsewhere: http:\/\/localhost:\d+\/authorize/);
   visit.forgive(/asked elsewhere: http:\/\/localhost:\d+\/logout\?.*id_token_hint/);
 
   await page.goto('/log-in?state=of-another&code=stolen');
   await page.getByText('has begun no log-in').waitFor();
-  visit.forgive(/401 \(Unauthorized\)/);
   await visit.end();
 });
 
@@ -290,8 +287,7 @@ test('each role sees what it may do, and no more', async ({ browser }) => {
     expect(await visit.page.getByText('Only administrators see this.').count(), role).toBe(
       role === 'administrator' ? 0 : 1,
     );
-    await visit.page.getByRole('button', { name: 'Sign out' }).click();
-    await visit.page.getByRole('heading', { name: 'Sign in to Lumeo' }).waitFor();
+    await visit.signOut();
     await visit.end();
   }
 });

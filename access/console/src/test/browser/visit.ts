@@ -91,12 +91,16 @@ export class Visit {
   private complaints: string[] = [];
   /** From then on a chart or a list may still be asking for what is gone. */
   private hasDeleted = false;
+  /** From then on what an event had the page ask for may reach the server after the session has ended. */
+  private hasEndedSession = false;
 
   private constructor(context: BrowserContext, page: Page) {
     this.context = context;
     this.page = page;
     page.on('console', (message) => {
-      const isLate = this.hasDeleted && message.text().includes('404 (Not Found)');
+      const isLate =
+        (this.hasDeleted && message.text().includes('404 (Not Found)')) ||
+        (this.hasEndedSession && message.text().includes('401 (Unauthorized)'));
       if (!isLate && (message.type() === 'error' || message.type() === 'warning')) {
         this.complaints.push(`${message.type()}: ${message.text()} at ${message.location().url}`);
       }
@@ -146,13 +150,25 @@ export class Visit {
     await this.page.locator('nav').waitFor({ state: 'attached' });
   }
 
+  /** Ends the session, by its button unless another way is given, and waits for the page to ask who is there. */
+  async signOut(end = () => this.page.getByRole('button', { name: 'Sign out' }).click()): Promise<void> {
+    this.hasEndedSession = true;
+    await end();
+    await this.page.getByRole('heading', { name: 'Sign in to Lumeo' }).waitFor();
+  }
+
   /** Goes to another page without loading anew, and waits until nothing is on its way. */
   async go(address: string): Promise<void> {
+    await this.setOut(address);
+    await this.settled();
+  }
+
+  /** Goes to another page without waiting for it. */
+  async setOut(address: string): Promise<void> {
     await this.page.evaluate((path) => {
       history.pushState(null, '', path);
       dispatchEvent(new PopStateEvent('popstate'));
     }, address);
-    await this.settled();
   }
 
   /** Presses a button, and waits for the answer to its change: the page may show the effect while the server is still at work. */

@@ -93,6 +93,7 @@ async function send(method: string, path: string, body: unknown, options: Option
   if (options.mayTakeLong) {
     headers['Prefer'] = 'respond-async';
   }
+  const session = csrf;
   let response: Response;
   try {
     response = await fetch(`/api/v1${path}`, {
@@ -104,15 +105,16 @@ async function send(method: string, path: string, body: unknown, options: Option
     throw new Unreachable(String(failure));
   }
   if (!response.ok) {
-    throw await problem(response, path);
+    // A late answer to the session before must not end that of whoever has signed in since.
+    if (response.status === 401 && path !== '/session' && session === csrf) {
+      whenSignedOut();
+    }
+    throw await problem(response);
   }
   return response;
 }
 
-async function problem(response: Response, path: string): Promise<Problem> {
-  if (response.status === 401 && path !== '/session') {
-    whenSignedOut();
-  }
+async function problem(response: Response): Promise<Problem> {
   const text = await response.text();
   try {
     const { title, detail } = JSON.parse(text) as { title?: string; detail?: string };
