@@ -1,5 +1,6 @@
 package io.lumeo.thin;
 
+import io.lumeo.block.SortedStrings;
 import io.lumeo.block.IsoInstant;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
@@ -32,7 +33,6 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.StringJoiner;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -60,7 +60,8 @@ import org.jspecify.annotations.Nullable;
 /// The last line may be `closed` with a [ClosingNote]. It is no change and no part of the journal:
 /// the next change or commit cuts it off.
 ///
-/// Not for many threads: [Volumes] guards it. Only [#withdrawNote] is called without that guard.
+/// Not for many threads: [Volumes] guards it. Only [#withdrawNote] and [#uuid(Volume)] are called
+/// without that guard.
 final class Catalogue implements Closeable {
   private static final int MAX_BYTES = 1 << 30;
   private static final System.Logger LOG = System.getLogger(Catalogue.class.getName());
@@ -134,9 +135,9 @@ final class Catalogue implements Closeable {
 
   private PoolOptions options = PoolOptions.DEFAULT;
 
-  /// Who the pool is. Of a pool that came without a catalogue it follows from where that would be,
-  /// until the first change writes it down.
-  private UUID uuid;
+  /// The uuid of a pool that came without a catalogue follows from where that would be, until the
+  /// first change writes it down.
+  private final Uuids uuids;
 
   private long dataBlockBytes;
 
@@ -166,11 +167,7 @@ final class Catalogue implements Closeable {
 
   private Catalogue(Path file) {
     this.file = file;
-    this.uuid = uuidOf(file.toAbsolutePath().toString());
-  }
-
-  private static UUID uuidOf(String text) {
-    return UUID.fromString(NameUuid.of("lumeo pool " + text));
+    this.uuids = new Uuids(file.toAbsolutePath().toString());
   }
 
   /// Reads the catalogue; a missing one is empty.
@@ -294,8 +291,13 @@ final class Catalogue implements Closeable {
     var word = space < 0 ? record : record.substring(0, space);
     switch (word) {
       case "put" -> {
-        var entry = entry(fields(record, space));
+        var fields = fields(record, space);
+        var entry = entry(fields);
         keep(entry);
+        var uuid = fields.get("uuid");
+        if (uuid != null) {
+          uuids.remember(entry.volume(), uuid);
+        }
       }
       case "drop" -> {
         var id = new ThinId(Integer.parseInt(record.substring(space + 1)));
@@ -322,7 +324,7 @@ final class Catalogue implements Closeable {
           wholeHistory |= changeCount < 0;
         }
         if (fields.containsKey("uuid")) {
-          uuid = UUID.fromString(required(fields, "uuid"));
+          uuids.setPool(UUID.fromString(required(fields, "uuid")));
         }
       }
       case "lumeo-catalogue" -> {
@@ -352,6 +354,7 @@ final class Catalogue implements Closeable {
 
   private void forget(ThinId id) {
     entries.remove(id);
+    uuids.forget(id);
     rollbacks.remove(id);
     deletions.remove(id);
   }
@@ -398,7 +401,12 @@ final class Catalogue implements Closeable {
   }
 
   UUID uuid() {
-    return uuid;
+    return uuids.pool();
+  }
+
+  /// Any thread may ask.
+  String uuid(Volume volume) {
+    return uuids.of(volume);
   }
 
   /// For a repair without a superblock; 0 if the pool was made by others or by an older Lumeo.
@@ -415,13 +423,13 @@ final class Catalogue implements Closeable {
   /// Puts the entries, each for itself: a power cut before the return may leave any of them.
   void put(Collection<Entry> changed) throws IOException {
     if (!changed.isEmpty()) {
-      put(changed, changed.stream().map(Catalogue::record).toList());
+      put(changed, changed.stream().map(this::record).toList());
     }
   }
 
   /// Puts the entries, all or none.
   void putTogether(Collection<Entry> changed) throws IOException {
-    var records = changed.stream().map(Catalogue::record).toList();
+    var records = changed.stream().map(this::record).toList();
     put(changed, List.of(String.join(TOGETHER, records)));
   }
 
@@ -469,7 +477,7 @@ final class Catalogue implements Closeable {
   /// after, is the same one.
   void begin(PoolOptions first, long blockBytes, Instant now) throws IOException {
     dataBlockBytes = blockBytes;
-    uuid = uuidOf(file.toAbsolutePath() + " " + now);
+    uuids.setPool(Uuids.ofPool(file.toAbsolutePath() + " " + now));
     setOptions(first);
   }
 
@@ -702,11 +710,11 @@ final class Catalogue implements Closeable {
     return HexFormat.of().toHexDigits(crc.getValue(), RECORD - 1) + ' ' + record + '\n';
   }
 
-  private static String record(Entry entry) {
+  private String record(Entry entry) {
     return "put" + join(fields(entry));
   }
 
-  private static String record(Rollback rollback) {
+  private String record(Rollback rollback) {
     var fields = fields(rollback.entry());
     fields.put("at", Integer.toString(rollback.snapshotTime()));
     return "rollback" + join(fields);
@@ -737,10 +745,11 @@ final class Catalogue implements Closeable {
         checksums);
   }
 
-  private static Map<String, String> fields(Entry entry) {
+  private Map<String, String> fields(Entry entry) {
     var volume = entry.volume();
     var fields = new TreeMap<String, String>();
     fields.put("id", volume.id().toString());
+    fields.put("uuid", uuids.of(volume));
     fields.put("name", volume.name());
     fields.put("size", Long.toString(volume.sizeBytes()));
     fields.put("kind", volume.kind().name());
@@ -791,13 +800,13 @@ final class Catalogue implements Closeable {
   private static SortedSet<String> tags(@Nullable String joined) {
     return joined == null
         ? Collections.emptySortedSet()
-        : Collections.unmodifiableSortedSet(new TreeSet<>(List.of(joined.split(","))));
+        : SortedStrings.of(joined.split(","));
   }
 
   private String record(PoolOptions options, long changes) {
     var fields = new TreeMap<String, String>();
     fields.put("changes", Long.toString(changes));
-    fields.put("uuid", uuid.toString());
+    fields.put("uuid", uuid().toString());
     if (dataBlockBytes != 0) {
       fields.put("block-size", Long.toString(dataBlockBytes));
     }

@@ -1,5 +1,6 @@
 package io.lumeo.thin;
 
+import io.lumeo.block.SortedStrings;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import java.util.Collections;
@@ -64,7 +65,7 @@ final class VolumeRules {
                 .formatted(printable(tag)));
       }
     }
-    return Collections.unmodifiableSortedSet(new TreeSet<>(tags));
+    return SortedStrings.of(tags.toArray(new String[0]));
   }
 
   static void checkSize(long sizeBytes) throws StorageException {

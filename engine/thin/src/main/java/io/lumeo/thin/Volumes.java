@@ -44,9 +44,6 @@ public final class Volumes implements Closeable {
   private final PoolClock clock;
   private final Catalogue catalogue;
 
-  /// The pool's uuid, of which that of each volume is made.
-  private final String uuidText;
-
   private final ReentrantLock lock = new ReentrantLock();
 
   private final VolumeNames names = new VolumeNames();
@@ -105,7 +102,6 @@ public final class Volumes implements Closeable {
     this.dataFile = dataFile;
     this.pool = pool;
     this.catalogue = catalogue;
-    this.uuidText = catalogue.uuid().toString();
     this.clock = clock;
     pool.holdEventsWhile(lock::isHeldByCurrentThread);
     pool.beforeFirstCommit(catalogue::withdrawNote);
@@ -375,8 +371,7 @@ public final class Volumes implements Closeable {
   /// Who a volume is, whatever it is called. A volume that takes the number of a deleted one is
   /// another; of a device that others made, nothing but the number is known.
   public String uuid(Volume volume) {
-    var born = volume.createdAt() == null ? "" : IsoInstant.format(volume.createdAt());
-    return NameUuid.of(uuidText + " " + volume.id().value() + " " + born);
+    return catalogue.uuid(volume);
   }
 
   /// How often names, sizes, tags, lineage or options were changed, over all of the pool's life;

@@ -1,5 +1,6 @@
 package io.lumeo.thin;
 
+import java.util.UUID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -92,6 +93,32 @@ class CatalogueTest {
     try (var catalogue = open()) {
       assertThat(catalogue.options()).isEqualTo(PoolOptions.DEFAULT.withLowWaterBlocks(7));
     }
+  }
+
+  @Test
+  void aVolumeHasTheSameUuidWhetherOrNotThatWasWrittenDown() throws IOException {
+    var volume = entry(1, "v").volume();
+    String uuid;
+    try (var catalogue = open()) {
+      catalogue.put(List.of(entry(1, "v")));
+      uuid = catalogue.uuid(volume);
+    }
+    var lines = Files.readAllLines(file);
+    var before = lines.get(0) + "\n" + lines.get(1) + "\n";
+    var put = lines.get(2).substring(9);
+    assertThat(put).endsWith(" uuid=" + uuid);
+
+    Files.writeString(file, before + line(put.replace(" uuid=" + uuid, "")));
+    try (var older = open()) {
+      assertThat(older.uuid(volume)).isEqualTo(uuid);
+    }
+    var other = new UUID(1, 2).toString();
+    Files.writeString(file, before + line(put.replace(uuid, other)));
+    try (var catalogue = open()) {
+      assertThat(catalogue.uuid(volume)).isEqualTo(other);
+    }
+    Files.writeString(file, before + line(put.replace(uuid, "../" + uuid.substring(3))));
+    assertThatThrownBy(this::open).hasMessageContaining("it has no valid uuid");
   }
 
   @Test
