@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import tools.jackson.core.exc.StreamReadException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStreamReader;
@@ -42,7 +43,6 @@ public final class Json {
 
   private static final JsonFactory FACTORY =
       JsonFactory.builder()
-          .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
           .streamReadConstraints(
               StreamReadConstraints.builder()
                   .maxNestingDepth(MAX_DEPTH)
@@ -162,7 +162,7 @@ public final class Json {
       if (parser.nextToken() == null) {
         throw new InvalidJson(what + " is empty; it must be a JSON object");
       }
-      var tree = value(parser);
+      var tree = value(parser, factory == LENIENT);
       if (parser.nextToken() != null) {
         throw new InvalidJson("there is more after the JSON value");
       }
@@ -187,21 +187,26 @@ public final class Json {
     return SOURCE.matcher(message.lines().findFirst().orElse("unreadable")).replaceAll("");
   }
 
-  private static @Nullable Object value(JsonParser parser) {
+  /// @param mayRepeat whether a field may be there twice; the parser would need a set for each object to tell
+  private static @Nullable Object value(JsonParser parser, boolean mayRepeat) {
     return switch (parser.currentToken()) {
       case START_OBJECT -> {
         var map = new LinkedHashMap<String, @Nullable Object>();
         while (parser.nextToken() != JsonToken.END_OBJECT) {
           var name = parser.currentName();
           parser.nextToken();
-          map.put(name, value(parser));
+          int before = map.size();
+          map.put(name, value(parser, mayRepeat));
+          if (map.size() == before && !mayRepeat) {
+            throw new StreamReadException(parser, "Duplicate Object property \"" + name + "\"");
+          }
         }
         yield map;
       }
       case START_ARRAY -> {
         var list = new ArrayList<@Nullable Object>();
         while (parser.nextToken() != JsonToken.END_ARRAY) {
-          list.add(value(parser));
+          list.add(value(parser, mayRepeat));
         }
         yield list;
       }

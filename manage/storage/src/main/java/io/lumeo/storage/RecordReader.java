@@ -1,5 +1,7 @@
 package io.lumeo.storage;
 
+import io.lumeo.block.SortedStrings;
+import io.lumeo.storage.RecordType.Component;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -51,11 +53,19 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
       throw new InvalidJson("a JSON object is wanted, not " + kind(tree));
     }
     var type = RecordType.of(declared.isSealed() ? subtype(fields, declared) : declared);
-    refuseUnknown(fields, type);
-    var arguments = new @Nullable Object[type.components().size()];
-    int i = 0;
-    for (var component : type.components().values()) {
-      arguments[i++] = argument(fields, component.declaration(), component.label());
+    var components = type.inOrder();
+    var arguments = new @Nullable Object[components.size()];
+    int known = 0;
+    for (int i = 0; i < arguments.length; i++) {
+      var given = fields.get(components.get(i).name());
+      arguments[i] = given;
+      known += given != null || fields.containsKey(components.get(i).name()) ? 1 : 0;
+    }
+    if (known < fields.size()) {
+      refuseUnknown(fields, type);
+    }
+    for (int i = 0; i < arguments.length; i++) {
+      arguments[i] = argument(fields, components.get(i), arguments[i]);
     }
     try {
       return type.construct(arguments);
@@ -92,26 +102,27 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
     }
   }
 
-  private @Nullable Object argument(Map<?, ?> fields, RecordComponent component, String label)
+  private @Nullable Object argument(Map<?, ?> fields, Component component, @Nullable Object tree)
       throws InvalidJson {
-    var name = component.getName();
-    var tree = fields.get(name);
-    if (tree == null) {
-      if (NULLABLE.computeIfAbsent(component, Records::isNullable)
-          && (!stored || fields.containsKey(name))) {
-        return component.getType() == Optional.class ? Optional.empty() : null;
-      }
-      if (stored || !Records.mayBeLeftOut(component)) {
-        throw missing(name);
-      }
-      tree = List.of();
+    if (tree != null) {
+      return value(component.label(), tree, component.type());
     }
-    return value(label, tree, component.getGenericType());
+    var declaration = component.declaration();
+    if (NULLABLE.computeIfAbsent(declaration, Records::isNullable)
+        && (!stored || fields.containsKey(component.name()))) {
+      return declaration.getType() == Optional.class ? Optional.empty() : null;
+    }
+    if (stored || !Records.mayBeLeftOut(declaration)) {
+      throw missing(component.name());
+    }
+    return value(component.label(), List.of(), component.type());
   }
 
   /// @param what holds the value, for messages: `field 'tags'`
   private Object value(String what, @Nullable Object tree, Type type) throws InvalidJson {
-    if (type == String.class && tree instanceof String) {
+    if ((type == String.class && tree instanceof String)
+        || (type == long.class && tree instanceof Long)
+        || (type == boolean.class && tree instanceof Boolean)) {
       return tree; // most values are
     }
     var raw = raw(type);
@@ -158,10 +169,13 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
     for (var item : tree) {
       items.add(value(each, item, itemType));
     }
-    if (raw(type) == SortedSet.class) {
-      return Collections.unmodifiableSortedSet(new TreeSet<>(items));
+    var raw = raw(type);
+    if (raw == SortedSet.class) {
+      return itemType == String.class
+          ? SortedStrings.of(items.toArray(new String[items.size()]))
+          : Collections.unmodifiableSortedSet(new TreeSet<>(items));
     }
-    return raw(type) == Set.class
+    return raw == Set.class
         ? Collections.unmodifiableSet(new LinkedHashSet<>(items))
         : List.copyOf(items);
   }

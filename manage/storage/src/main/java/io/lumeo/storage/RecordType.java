@@ -1,5 +1,7 @@
 package io.lumeo.storage;
 
+import java.lang.reflect.Type;
+import java.util.List;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -16,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param typeName its name in lower case with hyphens, if it implements a sealed interface
 /// @param components by name, in the order of their declaration
+/// @param inOrder the same as a list
 record RecordType(
-    Optional<String> typeName, Map<String, Component> components, Constructor<?> constructor) {
+    Optional<String> typeName, Map<String, Component> components, List<Component> inOrder, Constructor<?> constructor) {
 
   private static final ClassValue<RecordType> CACHE =
       new ClassValue<>() {
@@ -28,7 +31,7 @@ record RecordType(
       };
 
   /// @param label what messages call it: `field 'tags'`
-  record Component(RecordComponent declaration, Method accessor, String label) {
+  record Component(RecordComponent declaration, String name, Type type, Method accessor, String label) {
     @Nullable Object of(Record item) {
       try {
         return accessor.invoke(item);
@@ -69,7 +72,7 @@ record RecordType(
       var accessor = declared[i].getAccessor();
       accessor.setAccessible(true); // the steps of a driver are package-private
       var name = declared[i].getName();
-      components.put(name, new Component(declared[i], accessor, "field '" + name + "'"));
+      components.put(name, new Component(declared[i], name, declared[i].getGenericType(), accessor, "field '" + name + "'"));
       parameters[i] = declared[i].getType();
     }
     var typeName = typeName(type);
@@ -79,7 +82,7 @@ record RecordType(
     try {
       var constructor = type.getDeclaredConstructor(parameters);
       constructor.setAccessible(true);
-      return new RecordType(typeName, Collections.unmodifiableMap(components), constructor);
+      return new RecordType(typeName, Collections.unmodifiableMap(components), List.copyOf(components.values()), constructor);
     } catch (NoSuchMethodException e) {
       throw new IllegalStateException(type + " has no canonical constructor", e);
     }
