@@ -108,8 +108,13 @@ public final class AuditIndex {
     var any =
         new StringJoiner(" OR ", "sequence IN (SELECT sequence FROM audit_record WHERE ", ")");
     for (var verb : verbs) {
-      any.add(verb.endsWith(".") ? "verb LIKE ? ESCAPE '!'" : "verb = ?");
-      values.add(verb.endsWith(".") ? escapeLike(verb) + "%" : verb);
+      if (verb.endsWith(".")) { // a range, since SQLite seeks in no index for LIKE
+        any.add("(verb >= ? AND verb < ?)");
+        values.addAll(List.of(verb, verb.substring(0, verb.length() - 1) + (char) ('.' + 1)));
+      } else {
+        any.add("verb = ?");
+        values.add(verb);
+      }
     }
     return any.toString();
   }

@@ -160,7 +160,7 @@ final class Scalars {
     var schema = new LinkedHashMap<String, Object>();
     schema.put("minimum", minimum);
     schema.put("maximum", maximum);
-    var what = "a whole number from %d to %d".formatted(minimum, maximum);
+    var what = "a whole number from %s to %s".formatted(minimum, maximum); // %d loads the locale
     return Scalar.of(what, Yaml.Type.WHOLE, schema, text -> whole(text, minimum, maximum));
   }
 

@@ -1,7 +1,5 @@
 package io.lumeo.forecasts;
 
-import java.util.Arrays;
-
 /// Medians, quantiles and robust deviations. No function changes its argument.
 final class Statistics {
   /// Scales a median absolute deviation to the standard deviation of a normal distribution: 1 /
@@ -21,12 +19,38 @@ final class Statistics {
     if (values.length == 0) {
       throw new IllegalArgumentException("there is no quantile of nothing");
     }
-    var sorted = values.clone();
-    Arrays.sort(sorted);
-    var position = share * (sorted.length - 1);
+    var copy = values.clone();
+    var position = share * (copy.length - 1);
     var below = (int) position;
-    var above = Math.min(below + 1, sorted.length - 1);
-    return sorted[below] + (position - below) * (sorted[above] - sorted[below]);
+    var lower = select(copy, 0, below);
+    var upper = below + 1 == copy.length ? lower : select(copy, below + 1, below + 1);
+    return lower + (position - below) * (upper - lower);
+  }
+
+  /// Moves the value that sorting would put at `place` there, with none greater before it and none
+  /// less after it. Looks from `low` on. Source: C. A. R. Hoare, Algorithm 65: Find, 1961.
+  private static double select(double[] values, int low, int place) {
+    for (int high = values.length - 1; low < high; ) {
+      var pivot = values[(low + high) >>> 1];
+      int left = low;
+      int right = high;
+      while (left <= right) {
+        while (values[left] < pivot) {
+          left++;
+        }
+        while (values[right] > pivot) {
+          right--;
+        }
+        if (left <= right) {
+          var swapped = values[left];
+          values[left++] = values[right];
+          values[right--] = swapped;
+        }
+      }
+      low = right < place ? left : low;
+      high = place < left ? right : high;
+    }
+    return values[place];
   }
 
   /// The median absolute deviation, scaled to compare with a standard deviation.
