@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A pool has thousands of such sets, each of a few tags that were stored in order. A [TreeSet]
 /// would sort them again, and take an object for each. Thread-safe.
+@SuppressWarnings("JdkObsolete") // the model asks for no more than a SortedSet
 public final class SortedStrings extends AbstractSet<String> implements SortedSet<String> {
   private final String[] strings;
 

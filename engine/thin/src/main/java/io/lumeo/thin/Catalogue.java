@@ -1,7 +1,7 @@
 package io.lumeo.thin;
 
-import io.lumeo.block.SortedStrings;
 import io.lumeo.block.IsoInstant;
+import io.lumeo.block.SortedStrings;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
 import java.io.Closeable;
@@ -798,9 +798,7 @@ final class Catalogue implements Closeable {
   }
 
   private static SortedSet<String> tags(@Nullable String joined) {
-    return joined == null
-        ? Collections.emptySortedSet()
-        : SortedStrings.of(joined.split(","));
+    return joined == null ? Collections.emptySortedSet() : SortedStrings.of(joined.split(","));
   }
 
   private String record(PoolOptions options, long changes) {

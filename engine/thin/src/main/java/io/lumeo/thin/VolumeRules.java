@@ -1,12 +1,10 @@
 package io.lumeo.thin;
 
-import io.lumeo.block.SortedStrings;
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.SortedStrings;
 import io.lumeo.block.StorageException;
-import java.util.Collections;
 import java.util.Set;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,6 @@ package io.lumeo.thin;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.FileDevice;
-import io.lumeo.block.IsoInstant;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
 import java.io.Closeable;

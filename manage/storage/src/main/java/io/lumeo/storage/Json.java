@@ -1,6 +1,5 @@
 package io.lumeo.storage;
 
-import tools.jackson.core.exc.StreamReadException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStreamReader;
@@ -25,7 +24,7 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.ObjectWriteContext;
 import tools.jackson.core.StreamReadConstraints;
-import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.exc.StreamReadException;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.util.DefaultIndenter;
 import tools.jackson.core.util.DefaultPrettyPrinter;
@@ -162,7 +161,7 @@ public final class Json {
       if (parser.nextToken() == null) {
         throw new InvalidJson(what + " is empty; it must be a JSON object");
       }
-      var tree = value(parser, factory == LENIENT);
+      var tree = value(parser, factory.equals(LENIENT));
       if (parser.nextToken() != null) {
         throw new InvalidJson("there is more after the JSON value");
       }
@@ -187,7 +186,8 @@ public final class Json {
     return SOURCE.matcher(message.lines().findFirst().orElse("unreadable")).replaceAll("");
   }
 
-  /// @param mayRepeat whether a field may be there twice; the parser would need a set for each object to tell
+  /// @param mayRepeat whether a field may be there twice; the parser would need a set for each
+  ///   object to tell
   private static @Nullable Object value(JsonParser parser, boolean mayRepeat) {
     return switch (parser.currentToken()) {
       case START_OBJECT -> {

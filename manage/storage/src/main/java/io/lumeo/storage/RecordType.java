@@ -1,13 +1,13 @@
 package io.lumeo.storage;
 
-import java.lang.reflect.Type;
-import java.util.List;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 /// @param components by name, in the order of their declaration
 /// @param inOrder the same as a list
 record RecordType(
-    Optional<String> typeName, Map<String, Component> components, List<Component> inOrder, Constructor<?> constructor) {
+    Optional<String> typeName,
+    Map<String, Component> components,
+    List<Component> inOrder,
+    Constructor<?> constructor) {
 
   private static final ClassValue<RecordType> CACHE =
       new ClassValue<>() {
@@ -31,7 +34,8 @@ record RecordType(
       };
 
   /// @param label what messages call it: `field 'tags'`
-  record Component(RecordComponent declaration, String name, Type type, Method accessor, String label) {
+  record Component(
+      RecordComponent declaration, String name, Type type, Method accessor, String label) {
     @Nullable Object of(Record item) {
       try {
         return accessor.invoke(item);
@@ -72,7 +76,10 @@ record RecordType(
       var accessor = declared[i].getAccessor();
       accessor.setAccessible(true); // the steps of a driver are package-private
       var name = declared[i].getName();
-      components.put(name, new Component(declared[i], name, declared[i].getGenericType(), accessor, "field '" + name + "'"));
+      components.put(
+          name,
+          new Component(
+              declared[i], name, declared[i].getGenericType(), accessor, "field '" + name + "'"));
       parameters[i] = declared[i].getType();
     }
     var typeName = typeName(type);
@@ -82,7 +89,11 @@ record RecordType(
     try {
       var constructor = type.getDeclaredConstructor(parameters);
       constructor.setAccessible(true);
-      return new RecordType(typeName, Collections.unmodifiableMap(components), List.copyOf(components.values()), constructor);
+      return new RecordType(
+          typeName,
+          Collections.unmodifiableMap(components),
+          List.copyOf(components.values()),
+          constructor);
     } catch (NoSuchMethodException e) {
       throw new IllegalStateException(type + " has no canonical constructor", e);
     }

@@ -37,6 +37,9 @@ final class VolumeListing {
   /// The sizes that were put into words: thousands of volumes have few different ones.
   private final Map<Long, String> sizes = new HashMap<>();
 
+  /// The same for ages, by their minutes.
+  private final Map<Long, String> ages = new HashMap<>();
+
   /// When the first system was read; ages are counted up to it.
   private Instant now = Instant.MAX;
 
@@ -317,7 +320,9 @@ final class VolumeListing {
       return "now";
     }
     long minutes = ChronoUnit.MINUTES.between(countedAt, now);
-    return minutes > 0 ? Words.duration(Duration.ofMinutes(minutes)) + " ago" : "<1 min ago";
+    return minutes > 0
+        ? ages.computeIfAbsent(minutes, _ -> Words.duration(Duration.ofMinutes(minutes)) + " ago")
+        : "<1 min ago";
   }
 
   private List<String> shown(List<String> tags) {
