@@ -198,7 +198,7 @@ public final class Json {
           int before = map.size();
           map.put(name, value(parser, mayRepeat));
           if (map.size() == before && !mayRepeat) {
-            throw new StreamReadException(parser, "Duplicate Object property \"" + name + "\"");
+            throw new StreamReadException(parser, "field '" + name + "' is there twice");
           }
         }
         yield map;
