@@ -118,7 +118,6 @@ public final class Advisor {
         volumesOf(pool)
             .filter(NameResolver::isTrashed)
             .filter(it -> it.data() == null || it.data().usedBytes() > 0)
-            .filter(it -> countedBytes(it).orElse(1L) > 0)
             .toList();
     if (pool.health().state() == Health.State.OUT_OF_SPACE || !trash.isEmpty()) {
       advice.add(
@@ -140,7 +139,7 @@ public final class Advisor {
             .filter(it -> countedBytes(it).isPresent() || !mayShare(it, origins))
             .toList();
     return best(
-            known.stream(),
+            known.stream().filter(it -> countedBytes(it).orElse(1L) > 0),
             it -> countedBytes(it).orElseGet(() -> it.data() == null ? 0 : it.data().usedBytes()),
             it -> new Change.Delete(it.uuid(), true))
         .or(() -> known.size() < trash.size() ? Optional.of(look(COUNT_TRASH)) : Optional.empty());

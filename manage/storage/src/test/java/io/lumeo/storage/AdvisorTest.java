@@ -130,7 +130,9 @@ class AdvisorTest {
 
     assertThat(adviceOn(holdingAlone(clone, MIB))).endsWith("lumeo trash purge db1:vg/clone");
     assertThat(adviceOn(holdingAlone(clone, 0)))
-        .containsExactly("lumeo pool extend db1:vg/thin --data 1200M");
+        .as("it may share them with other things in the trash")
+        .anyMatch(line -> line.contains("the trash still holds space"))
+        .noneMatch(line -> line.contains("lumeo trash"));
   }
 
   private static Volume trashed(String name, @Nullable String origin) {

@@ -90,13 +90,21 @@ record AuditCommands(OperationsSession session) {
     var naming = List.<Line>of();
     var queries = List.of(filter.query(Optional.empty(), now));
     if (target != null) {
-      naming = find(configuration, target.names().map(AuditNames::mentioning).toList());
+      var wanted = target.names(target.path().contains("/") && isRecorded(target));
+      naming = find(configuration, wanted.stream().map(AuditNames::mentioning).toList());
       queries =
-          target.objects(naming).map(object -> filter.query(Optional.of(object), now)).toList();
+          target
+              .objects(wanted, naming)
+              .map(object -> filter.query(Optional.of(object), now))
+              .toList();
     }
     var lines = find(configuration, queries).stream().limit(limit).toList();
     var names = new AuditNames(Stream.concat(lines.stream(), naming.stream()).toList());
     session.printer(options).list(lines, columns(names));
+  }
+
+  private boolean isRecorded(AuditTarget target) throws IOException {
+    return !find(target.configuration(), List.of(AuditNames.about(target.path()))).isEmpty();
   }
 
   /// The records that match one of the queries, the latest first.

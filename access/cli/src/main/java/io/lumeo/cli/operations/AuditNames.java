@@ -56,6 +56,20 @@ final class AuditNames {
         SEARCHED);
   }
 
+  /// The query for the latest record that has exactly this target.
+  static AuditQuery about(String target) {
+    return new AuditQuery(
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        List.of(),
+        Optional.of(target),
+        Optional.empty(),
+        OptionalLong.empty(),
+        Optional.empty(),
+        1);
+  }
+
   /// The uuids of all objects that have this name in one of the records.
   static Stream<String> uuids(String name, List<Line> lines) {
     return lines.stream()

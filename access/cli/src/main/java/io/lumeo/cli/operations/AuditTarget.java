@@ -38,16 +38,21 @@ record AuditTarget(Configuration configuration, String reasonPrefix, String path
 
   /// What records may call it. They have the path of a pool, but only the own name of a volume or
   /// snapshot, so its namesakes in other pools are found too.
-  Stream<String> names() {
+  ///
+  /// @param isRecorded whether records have the path as it is: `users/ada` is no volume `ada`
+  List<String> names(boolean isRecorded) {
     var name = path.substring(path.lastIndexOf('@') + 1);
-    return Stream.of(name, name.substring(name.lastIndexOf('/') + 1)).distinct();
+    return isRecorded || !name.contains("/")
+        ? List.of(name)
+        : List.of(name, name.substring(name.lastIndexOf('/') + 1));
   }
 
   /// The objects to look for: the path, and the uuids of what has one of its [#names].
   ///
   /// @param naming the records that mention those
-  Stream<String> objects(List<Line> naming) {
+  Stream<String> objects(List<String> names, List<Line> naming) {
     var own = naming.stream().filter(line -> line.reason().startsWith(reasonPrefix)).toList();
-    return Stream.concat(Stream.of(path), names().flatMap(name -> AuditNames.uuids(name, own)));
+    return Stream.concat(
+        Stream.of(path), names.stream().flatMap(name -> AuditNames.uuids(name, own)));
   }
 }

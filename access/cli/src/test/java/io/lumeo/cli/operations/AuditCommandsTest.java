@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,7 +42,7 @@ class AuditCommandsTest {
         "state: %s\naudit:\n  file: %s\n".formatted(folder.resolve("state"), record));
   }
 
-  private void write() throws IOException {
+  private void write(AuditEntry... more) throws IOException {
     Files.createDirectories(folder.resolve("state"));
     try (var database = Database.open(folder.resolve("state/state.db"));
         var log =
@@ -63,6 +64,9 @@ class AuditCommandsTest {
       log.append(
           AuditEntry.of("uid:0", "local", "snapshot.create", AuditResult.DRY_RUN, "asked")
               .about(List.of("snapshots/a", "uuid-2", "snapshots/b"), ""));
+      for (var entry : more) {
+        log.append(entry);
+      }
     }
   }
 
@@ -86,6 +90,17 @@ class AuditCommandsTest {
     assertThat(lumeo.ok("audit list --target uuid-1 --output yaml"))
         .contains("backup: b.vg")
         .contains("- lvcreate");
+  }
+
+  @Test
+  void aRecordedPathIsNotTakenForAVolumeInAPool() throws IOException {
+    write(
+        AuditEntry.of("uid:0", "local", "volume.extend", AuditResult.DONE, "asked")
+            .about(List.of("uuid-3"), "")
+            .changed(new TreeMap<>(Map.of("name", "a")), new TreeMap<>()));
+
+    assertThat(numbers("audit list --target snapshots/a")).containsExactly(3L);
+    assertThat(numbers("audit list --target vg/a")).containsExactly(4L);
   }
 
   private List<Object> numbers(String line) throws IOException {

@@ -2,8 +2,10 @@ package io.lumeo.agent;
 
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Json;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -12,6 +14,7 @@ import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /// The last count of what deleting each volume of a pool would free. Counting can take minutes, so
 /// lists show this. It is a file per pool in the state folder: a list must be quick, and so opens
@@ -56,16 +59,24 @@ public record SpaceCounts(Map<String, Count> byUuid, Map<String, Long> endingByt
     return new SpaceCounts(Map.of(), Map.of());
   }
 
-  /// What the snapshots of a system hold, by uuid, as far as the agent has counted it.
+  /// What the snapshots of a system hold, by uuid, as far as the agent has counted it; and what is
+  /// in its trash, whoever has counted that.
   public static Map<String, SnapshotSpace> snapshots(Path state, Inventory inventory) {
     var spaces = new HashMap<String, SnapshotSpace>();
+    var trash =
+        inventory.volumes().stream()
+            .filter(NameResolver::isTrashed)
+            .map(Volume::uuid)
+            .collect(Collectors.toSet());
     for (var pool : inventory.pools()) {
       var stored = read(state, pool.uuid());
       stored.byUuid.forEach((uuid, count) -> {
         var ending = stored.endingBytes.get(uuid);
-        if (ending != null) {
+        if (ending != null || trash.contains(uuid)) {
           long alone = count.exclusiveBytes();
-          spaces.put(uuid, new SnapshotSpace(uuid, alone, Math.max(alone, ending)));
+          spaces.put(
+              uuid,
+              new SnapshotSpace(uuid, alone, ending == null ? alone : Math.max(alone, ending)));
         }
       });
     }

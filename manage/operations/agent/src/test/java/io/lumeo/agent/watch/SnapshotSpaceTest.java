@@ -13,6 +13,7 @@ import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SnapshotSpace;
 import java.nio.file.Path;
@@ -96,6 +97,19 @@ class SnapshotSpaceTest {
     assertThat(three.bytes()).isEqualTo(6.0 * GIB);
     assertThat(suppositions.whatIf(pool, new Scenario.Keep("q", Bucket.MONTH, 0)))
         .hasValueSatisfying(other -> assertThat(other.bytes()).isZero());
+  }
+
+  @Test
+  void whatAListHasCountedOfTheTrashReachesTheAdvice(@TempDir Path folder) throws Exception {
+    var trashed =
+        Fleet.thinSnapshot("old", "a-uuid", NOW)
+            .withTags(new TreeSet<>(Set.of(OwnTags.trash("b"))));
+    var seen = Fleet.host("db1").with(trashed).inventory(NOW);
+    new SpaceCounts(SpaceCounts.at(Map.of("old-uuid", 7L, "a-uuid", 9L), NOW), Map.of())
+        .write(folder, Fleet.POOL);
+
+    assertThat(SpaceCounts.snapshots(folder, seen).values())
+        .containsExactly(new SnapshotSpace("old-uuid", 7, 7));
   }
 
   @Test
