@@ -119,10 +119,13 @@ public final class Advisor {
             .filter(NameResolver::isTrashed)
             .filter(it -> it.data() == null || it.data().usedBytes() > 0)
             .toList();
-    if (pool.health().state() == Health.State.OUT_OF_SPACE || !trash.isEmpty()) {
+    if (!trash.isEmpty()) {
       advice.add(
           Advice.manual(
               "What is in the trash still holds space: purge it, or delete with --now to free space at once."));
+    } else if (pool.health().state() == Health.State.OUT_OF_SPACE) {
+      advice.add(
+          Advice.manual("Delete with --now to free space at once, or it goes to the trash."));
     }
     purge(trash).ifPresent(advice::add);
     return List.copyOf(advice);

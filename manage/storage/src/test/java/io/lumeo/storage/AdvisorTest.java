@@ -236,7 +236,7 @@ class AdvisorTest {
     says(
         accepting.extendWhatIsFull(OWN),
         "lumeo pool extend own --data 1200M --sudo",
-        "What is in the trash still holds space: purge it, or delete with --now to free space at once.");
+        "Delete with --now to free space at once, or it goes to the trash.");
     says(
         accepting.extendWhatIsFull(pool("own", OWN.traits(), Health.State.OUT_OF_SPACE, 16)),
         "lumeo pool extend own --metadata 32M --sudo");

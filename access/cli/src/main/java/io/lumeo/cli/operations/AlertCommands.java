@@ -7,7 +7,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -66,8 +68,19 @@ record AlertCommands(OperationsSession session) {
       name = "list",
       description =
           "Lists what fires and is not silenced, as the agent saw it last, gravest first.")
-  void list(@Mixin ConfigurationOptions options) throws IOException {
-    var configuration = session.configuration(options);
+  void list(
+      @Mixin ConfigurationOptions options,
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "SYSTEM",
+              description = "Only of this system (default: of all).")
+          @Nullable String system)
+      throws StorageFailure, IOException {
+    var only =
+        system == null
+            ? null
+            : session.covered(new SystemOptions(options), system.replaceFirst("(?<=.):$", ""));
+    var configuration = only == null ? session.configuration(options) : only.configuration();
     var state = session.environment().stateOf(configuration, "alerts");
     if (state.isEmpty()) {
       throw new StorageException.NotFound(
@@ -75,7 +88,10 @@ record AlertCommands(OperationsSession session) {
     }
     try (var database = state.get()) {
       var firing =
-          new OnDemandMonitoring(configuration, database, List.of()).standing(session.now());
+          new OnDemandMonitoring(configuration, database, List.of())
+              .standing(session.now()).stream()
+                  .filter(one -> only == null || one.alert().system().equals(only.host()))
+                  .toList();
       var changed = firing.stream().map(one -> one.alert().changedAt()).max(Instant::compareTo);
       if (changed.isPresent() && !session.isAgentRunning(configuration)) {
         session

@@ -6,6 +6,7 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.storage.StorageSystems.Target;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.CommandTarget;
 import io.lumeo.storage.FileSystem;
@@ -19,6 +20,7 @@ import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -60,18 +62,17 @@ final class HostCommands {
     var found = target.reader().inventory();
     var complaints = complaints(found, target.commandTarget(options));
     var printer = session.printer(options);
-    printer.document(found, () -> print(printer, found, devices, complaints));
+    printer.document(found, () -> print(printer, target, found, devices, complaints));
   }
 
   private static void print(
-      Printer printer, Inventory found, boolean devices, List<String> complaints) {
-
+      Printer printer, Target target, Inventory found, boolean devices, List<String> complaints) {
     if (found.pools().isEmpty()) {
       printer.line(
           "there is no volume group on %s; --host names another host, or a pool of the configuration"
               .formatted(found.system()));
     } else {
-      printer.table(found.pools(), poolColumns(found));
+      printer.table(found.pools(), poolColumns(target, found));
     }
     if (!found.volumes().isEmpty()) {
       printer.line("");
@@ -87,7 +88,7 @@ final class HostCommands {
     }
   }
 
-  private static List<Column<Pool>> poolColumns(Inventory found) {
+  private static List<Column<Pool>> poolColumns(Target target, Inventory found) {
     return List.of(
         Column.text("POOL", found::nameOf),
         Column.text("KIND", pool -> pool.traits().label()),
@@ -96,7 +97,11 @@ final class HostCommands {
         Column.number("DATA%", pool -> percent(pool.data())),
         Column.number("META%", pool -> percent(pool.metadata())),
         Column.text("GROWS AT", pool -> selfExtension(pool)),
-        Column.text("HEALTH", pool -> Records.word(pool.health().state())),
+        Column.text(
+            "HEALTH",
+            pool ->
+                Objects.requireNonNullElse(
+                    target.usageLevel(pool), Records.word(pool.health().state()))),
         option("DISCARDS", Pool.Options::discards),
         option("ZERO", options -> options.zeroNewBlocks() ? "yes" : "no"),
         option("WHEN FULL", options -> options.errorIfNoSpace() ? "error" : "queue"),

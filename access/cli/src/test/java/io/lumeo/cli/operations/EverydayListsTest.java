@@ -141,6 +141,7 @@ class EverydayListsTest {
     assertThat(lumeo.ok("status")).containsPattern("\npool +warning ");
     write(940);
     assertThat(lumeo.ok("df")).containsPattern("\npool +critical ");
+    assertThat(lumeo.ok("host show")).containsPattern("\npool .* critical ");
     assertThat(lumeo.fields("pool show"))
         .containsEntry("state", "ok")
         .containsEntry("status", "critical");
@@ -228,5 +229,12 @@ class EverydayListsTest {
     var stopped = lumeo.run(command.split(" ", -1));
     assertThat(stopped.out()).contains("95 %");
     assertThat(stopped.err()).hasLineCount(1).contains("no agent runs", HostFixture.NOW.toString());
+
+    Files.writeString(
+        folder.resolve("lumeo.yaml"),
+        "  - {name: own, kind: pool, folder: %s/lumeo-data}\n".formatted(folder),
+        StandardOpenOption.APPEND);
+    assertThat(lumeo.run((command + " images:").split(" ", -1)).out()).contains("95 %");
+    assertThat(lumeo.ok(command + " own:")).doesNotContain("95 %");
   }
 }
