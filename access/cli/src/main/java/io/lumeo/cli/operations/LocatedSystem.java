@@ -4,7 +4,6 @@ import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.SpaceCounts;
-import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.agent.watch.OverProvisioningGuard;
 import io.lumeo.alerts.Rules;
@@ -29,7 +28,6 @@ import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
-import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.ZoneId;
@@ -72,18 +70,6 @@ public record LocatedSystem(
     /// Whether the configuration lists it among its hosts.
     boolean isListed() {
       return configuration.filter(it -> it.hosts().contains(setup.settings())).isPresent();
-    }
-
-    private List<String> policiesOnlyOf(List<Volume> volumes, Inventory inventory) {
-      return configuration.stream()
-          .flatMap(it -> it.policies().stream())
-          .map(ResolvedPolicy::of)
-          .filter(policy -> {
-            var selected = policy.volumes(setup.name(), inventory);
-            return !selected.isEmpty() && volumes.containsAll(selected);
-          })
-          .map(ResolvedPolicy::id)
-          .toList();
     }
   }
 
@@ -165,8 +151,9 @@ public record LocatedSystem(
       changes =
           changes.recordedIn(LocalOperations.recorder(environment, system.configuration().get()));
     }
+    var policies = new HostPolicies(system.setup().name(), system.configuration());
     return new StorageSystems.Writable(
-        system.setup().system(), changes, environment.byHand(), system::policiesOnlyOf);
+        system.setup().system(), changes, environment.byHand(), policies);
   }
 
   @Override

@@ -206,7 +206,8 @@ public final class StorageSession {
       report(options, Request.of(request.changes()), run.results);
       throw failure;
     }
-    return report(options, request.hinting(run.idlePolicies(request)), run.results);
+    var hinted = request.hinting(run.idlePolicies(request)).hinting(run.renameWarnings(request));
+    return report(options, hinted, run.results);
   }
 
   /// The changes of one command.
@@ -243,6 +244,21 @@ public final class StorageSession {
               "policy '%s' now protects nothing on this system; pause or remove it if that is meant"
                   ::formatted)
           .toArray(String[]::new);
+    }
+
+    /// A line for each policy that has lost a volume because the request has renamed it.
+    String[] renameWarnings(Request done) {
+      var before = results.getFirst().inventory().orElseThrow();
+      var lines = new ArrayList<String>();
+      for (var change : done.changes()) {
+        if (change instanceof Change.Rename(var uuid, var name)) {
+          before
+              .volume(uuid)
+              .map(volume -> target.policies().renameWarnings(volume, name, before))
+              .ifPresent(lines::addAll);
+        }
+      }
+      return lines.toArray(String[]::new);
     }
 
     private ChangeResult attempt(ChangeRequest.Wish wish) throws StorageFailure, IOException {

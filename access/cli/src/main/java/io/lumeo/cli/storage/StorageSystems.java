@@ -72,10 +72,13 @@ public interface StorageSystems {
   }
 
   /// The snapshot policies of one system.
-  @FunctionalInterface
   interface Policies {
     /// The ids of those that select some of these volumes, and no other in the inventory.
     List<String> onlyOf(List<Volume> volumes, Inventory inventory);
+
+    /// A line for each that selects a volume of `before` and would not under a new name, with what
+    /// to do about it.
+    List<String> renameWarnings(Volume volume, String newName, Inventory before);
   }
 
   /// A system, the service that changes it, in whose name, and its policies.

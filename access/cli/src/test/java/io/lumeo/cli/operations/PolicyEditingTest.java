@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// "Snapshot this hourly, keep 24; and pause, change, remove that", as it is typed.
 class PolicyEditingTest {
@@ -52,6 +54,47 @@ class PolicyEditingTest {
     assertThat(lumeo.ok("config history"))
         .contains("add policy 'photos'", "pause policy", "change policy", "remove policy");
     assertThat(pool.resolve("lumeo.yaml")).hasContent(main);
+  }
+
+  @Test
+  void aRenameSaysHowAPolicyGetsItsVolumeBack() {
+    lumeo.ok("volume create mail 8M");
+    lumeo.ok("policy add photos mail db-* --hourly");
+    lumeo.ok("policy add p* --daily --name pattern");
+
+    var said = lumeo.ok("volume rename photos pics");
+    assertThat(said).contains("warning: policy 'photos' ").doesNotContain("pattern");
+
+    lumeo.environment.remove("LUMEO_DIR");
+    lumeo.ok(said.substring(said.indexOf("policy set")).strip().replace("'", ""));
+    assertThat(pool.resolve("conf.d/policies.yaml"))
+        .content()
+        .containsSubsequence("name: pics", "name: mail", "db-*")
+        .doesNotContain("name: photos");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "volumes: [{host: here, pool: vg, name: home}, {host: here, name: 'm*', tags: [x]}]",
+        "volumes: [{host: here, pool: vg, name: home}, {name: 'm*'}]",
+        "volumes: [{host: here, pool: vg, name: home}, {host: here, pool: vg, name: gone}]",
+        "volumes: [{host: here}], except: [{name: house}]"
+      })
+  void aRenameOffersNoCommandThatWouldFailOrChangeMore(String selection) throws IOException {
+    Files.writeString(
+        folder.resolve("lumeo.yaml"),
+        """
+        state: %s/state
+        hosts: [{name: here, kind: lvm}]
+        policies: [{id: mine, schedule: '@daily', %s}]
+        """
+            .formatted(folder, selection));
+
+    var said = lumeo.ok("volume rename here:vg/home house");
+
+    assertThat(said).contains("warning: policy 'mine' ").doesNotContain("policy set");
+    lumeo.ok(said.substring(said.indexOf("policy show")).strip());
   }
 
   @Test
