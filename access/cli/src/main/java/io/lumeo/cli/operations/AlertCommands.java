@@ -76,10 +76,7 @@ record AlertCommands(OperationsSession session) {
               description = "Only of this system (default: of all).")
           @Nullable String system)
       throws StorageFailure, IOException {
-    var only =
-        system == null
-            ? null
-            : session.covered(new SystemOptions(options), system.replaceFirst("(?<=.):$", ""));
+    var only = system == null ? null : session.covered(new SystemOptions(options), system);
     var configuration = only == null ? session.configuration(options) : only.configuration();
     var state = session.environment().stateOf(configuration, "alerts");
     if (state.isEmpty()) {

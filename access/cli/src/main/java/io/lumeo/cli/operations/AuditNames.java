@@ -44,30 +44,25 @@ final class AuditNames {
 
   /// The query for the records in which a field `name` or `newName` has this value.
   static AuditQuery mentioning(String name) {
-    return new AuditQuery(
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        List.of(),
-        Optional.empty(),
-        Optional.empty(),
-        OptionalLong.empty(),
-        Optional.of("name\":\"%s\"".formatted(name)),
-        SEARCHED);
+    return latest(SEARCHED, Optional.empty(), Optional.of("name\":\"%s\"".formatted(name)));
   }
 
   /// The query for the latest record that has exactly this target.
   static AuditQuery about(String target) {
+    return latest(1, Optional.of(target), Optional.empty());
+  }
+
+  private static AuditQuery latest(int limit, Optional<String> target, Optional<String> text) {
     return new AuditQuery(
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         List.of(),
-        Optional.of(target),
+        target,
         Optional.empty(),
         OptionalLong.empty(),
-        Optional.empty(),
-        1);
+        text,
+        limit);
   }
 
   /// The uuids of all objects that have this name in one of the records.

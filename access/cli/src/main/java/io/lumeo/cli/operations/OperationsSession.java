@@ -111,9 +111,10 @@ record OperationsSession(ProcessEnvironment environment, Console console, StopSi
   /// A system as a host of the configuration whose state and record tell of it.
   record Covered(Configuration configuration, String host) {}
 
-  /// @param system [Address#system], not empty
+  /// @param typed [Address#system], not empty; a colon may follow
   /// @throws StorageException.NotFound if no configuration has it
-  Covered covered(SystemOptions options, String system) throws StorageFailure, IOException {
+  Covered covered(SystemOptions options, String typed) throws StorageFailure, IOException {
+    var system = typed.replaceFirst("(?<=.):$", "");
     var folder = Address.folderOf(system);
     if (folder.isPresent()) {
       var read = ConfigurationFile.chosen(options.configuration(), folder, environment).read();

@@ -76,8 +76,7 @@ final class ReportCommand implements Callable<Integer> {
   @Override
   public Integer call() throws StorageFailure, IOException {
     if (name != null && (name.endsWith(":") || name.contains("/"))) {
-      var system = name.replaceFirst("(?<=.):$", "");
-      var covered = session.covered(new SystemOptions(directory, file), system);
+      var covered = session.covered(new SystemOptions(directory, file), name);
       return report(covered.configuration(), allOf(new Glob(covered.host())));
     }
     var read =
