@@ -63,7 +63,7 @@ class EveryCommandIsDocumentedIT {
   void everyCommandInAMessageExists() throws IOException {
     var commands = commands();
     for (var parent : List.of("engine", "manage", "cluster", "access", "server")) {
-      for (var source : texts(ROOT.resolve(parent), "main.*\\.java")) {
+      for (var source : texts(ROOT.resolve(parent), "(.*/)?src/main/.*\\.java")) {
         checkCalls(commands, ADVICE.matcher(source));
       }
     }
@@ -155,17 +155,18 @@ class EveryCommandIsDocumentedIT {
   }
 
   private static List<String> pages() throws IOException {
-    var pages = new ArrayList<>(texts(ROOT.resolve("docs"), "\\.md"));
+    var pages = new ArrayList<>(texts(ROOT.resolve("docs"), ".*\\.md"));
     pages.add(Files.readString(ROOT.resolve("README.md")));
     return pages;
   }
 
-  /// The texts of the files below `folder` whose path ends in `suffix`.
-  private static List<String> texts(Path folder, String suffix) throws IOException {
+  /// The texts of the files whose path from `folder` matches `pattern`. The folders above it do not
+  /// count, as a checkout may be called anything.
+  private static List<String> texts(Path folder, String pattern) throws IOException {
     var texts = new ArrayList<String>();
     try (var files = Files.walk(folder)) {
-      for (var file :
-          files.filter(path -> path.toString().matches(".*" + suffix)).sorted().toList()) {
+      var matching = files.filter(path -> folder.relativize(path).toString().matches(pattern));
+      for (var file : matching.sorted().toList()) {
         texts.add(Files.readString(file));
       }
     }

@@ -307,7 +307,7 @@ class FirstUseOfACheckoutIT {
     try (var files = Files.walk(folder)) {
       var source =
           files
-              .filter(file -> file.toString().contains("/" + kind + "/"))
+              .filter(file -> ("/" + folder.relativize(file)).contains("/" + kind + "/"))
               .filter(file -> file.toString().endsWith(".java"))
               .findFirst()
               .orElseThrow();
