@@ -98,7 +98,7 @@ final class ReportLayout {
   private void problems() {
     page.heading(2, "What needs a person");
     if (data.concerns().isEmpty()) {
-      page.paragraph(new Text("Nothing needs a person.", Style.GOOD));
+      page.paragraph(withoutAlerts());
     }
     for (var problem : data.concernsWorstFirst()) {
       page.problem(
@@ -106,6 +106,17 @@ final class ReportLayout {
           problem.severity().word().toUpperCase(Locale.ROOT) + ": " + problem.title(),
           "Since " + time(problem.since()) + ".");
     }
+  }
+
+  /// An alert is raised only when its trouble has lasted, so a pool may be full without one.
+  private Text withoutAlerts() {
+    return data.pools()
+        .filter(PoolReport::isFull)
+        .findFirst()
+        .map(pool ->
+            new Text(
+                "No alert is raised, but %s is out of space.".formatted(pool.name()), Style.BAD))
+        .orElseGet(() -> new Text("Nothing needs a person.", Style.GOOD));
   }
 
   private void forecasts() {

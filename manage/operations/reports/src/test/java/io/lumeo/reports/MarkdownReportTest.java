@@ -110,6 +110,13 @@ class MarkdownReportTest {
   }
 
   @Test
+  void aFullPoolNeedsAPersonBeforeItsAlertIsRaised() {
+    assertThat(reportOf(pool("new", 100, 0, growth(List.of()))))
+        .contains("No alert is raised, but new is out of space.")
+        .doesNotContain("Nothing needs a person");
+  }
+
+  @Test
   void theSummaryNamesTheMostUrgentPool() {
     var dated = pool("old", 50, 0, SampleReport.growth());
     var steady = pool("steady", 50, 0, growth(SampleReport.growth().forecast()));
