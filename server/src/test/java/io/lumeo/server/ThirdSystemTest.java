@@ -226,6 +226,21 @@ class ThirdSystemTest {
   }
 
   @Test
+  void thePlanOfARenameNamesThePolicyThatLosesTheVolume() throws Exception {
+    serve("");
+    var policy = "{\"id\": \"%s\", \"volumes\": [\"rack:upper/%s\"], \"schedule\": \"@yearly\"}";
+    api.ask("POST", "/policies", policy.formatted("exact", "books"));
+    api.ask("POST", "/policies", policy.formatted("pattern", "b*"));
+
+    for (var query : List.of("?dryRun=true", "")) {
+      var answer = api.ask("PATCH", RACK + "/volumes/books" + query, "{\"name\": \"bills\"}");
+      assertThat(answer.toString())
+          .contains("policy 'exact' selects by name, and takes no snapshots of 'bills'")
+          .doesNotContain("pattern");
+    }
+  }
+
+  @Test
   void restRehearsesEachStepOfAMigration() throws Exception {
     serve("");
     var wanted =

@@ -62,6 +62,12 @@ public record Inventory(
     return sample == null ? volume : volume.withUsage(sample.data(), sample.health());
   }
 
+  /// The same with this volume in the place of the one that has its uuid.
+  public Inventory withVolume(Volume changed) {
+    var all = volumes.stream().map(it -> it.uuid().equals(changed.uuid()) ? changed : it).toList();
+    return Records.with(this, "volumes", all);
+  }
+
   /// The pool with this uuid, or this name.
   public Optional<Pool> pool(String nameOrUuid) {
     for (var pool : pools) { // no stream: this is asked for each of thousands of volumes

@@ -42,11 +42,9 @@ record HostPolicies(String host, Optional<Configuration> configuration)
   @Override
   public List<String> renameWarnings(Volume volume, String newName, Inventory before) {
     var renamed = Records.with(volume, "name", newName);
-    var volumes = before.volumes().stream().map(it -> it.equals(volume) ? renamed : it).toList();
-    var after = Records.with(before, "volumes", volumes);
+    var after = before.withVolume(renamed);
     return policies()
-        .filter(policy -> policy.volumes(host, before).contains(volume))
-        .filter(policy -> !policy.volumes(host, after).contains(renamed))
+        .filter(policy -> policy.losesByRename(host, before, volume, newName))
         .map(policy ->
             "warning: policy '%s' selects by name, and no longer takes snapshots of this volume; %s"
                 .formatted(policy.id(), remedy(policy.settings(), volume, renamed, after)))

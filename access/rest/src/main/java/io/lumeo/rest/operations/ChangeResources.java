@@ -352,7 +352,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     try {
       var result =
           systems.changes().guardedBy(gate).dryRun(call.flag(Route.DRY_RUN)).change(request);
-      return ChangeView.of(result, begun);
+      return ChangeView.of(result, systems.view(host.name(), result), begun);
     } finally {
       systems.refresh(host.name(), call);
     }

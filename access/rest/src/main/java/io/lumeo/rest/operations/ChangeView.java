@@ -35,9 +35,9 @@ public record ChangeView(
     UNDONE
   }
 
-  static ChangeView of(ChangeResult ended, Instant begunAt) {
+  static ChangeView of(ChangeResult ended, PlanView plan, Instant begunAt) {
     if (ended.outcome().isEmpty()) {
-      return new ChangeView(ended.view(), Result.WOULD, List.of(), List.of(), List.of(), List.of());
+      return new ChangeView(plan, Result.WOULD, List.of(), List.of(), List.of(), List.of());
     }
     var outcome = ended.outcome().get();
     var created = new ArrayList<>(outcome.volumes());
@@ -52,7 +52,7 @@ public record ChangeView(
           case UNDONE -> Result.UNDONE;
         };
     return new ChangeView(
-        ended.view().appliedAt(begunAt),
+        plan.appliedAt(begunAt),
         result,
         outcome.volumes(),
         created,

@@ -1,11 +1,13 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.AdmissionCheck;
+import io.lumeo.agent.ChangeResult;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.SpaceCounts;
 import io.lumeo.agent.SpaceCounts.Count;
 import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.watch.OverProvisioningGuard;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
@@ -14,6 +16,8 @@ import io.lumeo.rest.Call;
 import io.lumeo.rest.RestServer;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.PlanView;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
@@ -29,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The systems under `/api/v1/systems`: those of the agent, if the server has one, and the pool
 /// that it serves, whether the agent looks after that or not. Safe for use by several threads.
@@ -138,6 +143,25 @@ public final class ServedSystems {
     var all = managed.get();
     return new OverProvisioningGuard(all.configuration(), Optional.of(all.state().database()))
         .judge(system.inventory(), change, now());
+  }
+
+  /// The plan of a change, with a note for each policy that loses a volume by it.
+  PlanView view(String system, ChangeResult ended) {
+    var plan = ended.view();
+    if (managed.isEmpty()
+        || !(ended.plan().change() instanceof Change.Rename(var uuid, var name))) {
+      return plan;
+    }
+    var before = ended.inventory().orElseThrow();
+    var volume = before.volume(uuid).orElseThrow();
+    var warnings =
+        managed.get().configuration().policies().stream()
+            .map(ResolvedPolicy::of)
+            .filter(policy -> policy.losesByRename(system, before, volume, name))
+            .map(policy ->
+                "policy '%s' selects by name, and takes no snapshots of '%s'; change the volumes of that policy"
+                    .formatted(policy.id(), name));
+    return Records.with(plan, "notes", Stream.concat(plan.notes().stream(), warnings).toList());
   }
 
   /// Lets lists, alerts and events show a change at once.

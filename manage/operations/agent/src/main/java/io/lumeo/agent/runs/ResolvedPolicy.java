@@ -5,6 +5,7 @@ import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.Timetable;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.Volume;
 import java.util.List;
 import java.util.Set;
@@ -44,6 +45,13 @@ public record ResolvedPolicy(PolicySettings settings, Timetable timetable) {
           .toList();
     }
     return VolumeSelection.selected(host, inventory, settings.volumes(), settings.except());
+  }
+
+  /// Whether it selects a volume now, and would not under another name.
+  public boolean losesByRename(String host, Inventory before, Volume volume, String newName) {
+    var renamed = Records.with(volume, "name", newName);
+    return volumes(host, before).contains(volume)
+        && !volumes(host, before.withVolume(renamed)).contains(renamed);
   }
 
   /// Whether it manages copies from other hosts, and so creates no snapshots.
