@@ -7,6 +7,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Serves one device for a while, on a Unix socket that only this user reaches.
 public final class PrivateServer implements Closeable {
@@ -26,7 +27,8 @@ public final class PrivateServer implements Closeable {
   /// @param device which the caller closes, after this
   public static PrivateServer start(BlockDevice device) throws IOException {
     // Mode 0700, and a path that is short enough for a socket.
-    var folder = Files.createTempDirectory("lumeo-inspect-").toAbsolutePath();
+    var parent = parentFolder(System.getenv("RUNTIME_DIRECTORY"));
+    var folder = Files.createTempDirectory(parent, "lumeo-inspect-").toAbsolutePath();
     try {
       var socket = UnixDomainSocketAddress.of(folder.resolve(SOCKET));
       return new PrivateServer(
@@ -35,6 +37,17 @@ public final class PrivateServer implements Closeable {
       Files.deleteIfExists(folder);
       throw e;
     }
+  }
+
+  /// A service of systemd may have a `/tmp` of its own, where the root helper would find no socket.
+  /// Its runtime folder is seen by both.
+  ///
+  /// @param runtimeFolders as systemd.exec(5) names them, between colons; null outside a service
+  static Path parentFolder(@Nullable String runtimeFolders) {
+    var first = Path.of(runtimeFolders == null ? "" : runtimeFolders.split(":", -1)[0]);
+    return first.isAbsolute() && Files.isWritable(first)
+        ? first
+        : Path.of(System.getProperty("java.io.tmpdir"));
   }
 
   /// As NBD clients write it.

@@ -1,7 +1,6 @@
 package io.lumeo.ceph;
 
 import io.lumeo.commands.Commands;
-import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -62,7 +61,7 @@ public final class CephDriver implements StorageDriver {
   public StorageSystem open(
       String name, Map<String, String> options, Path state, InstantSource clock)
       throws StorageFailure {
-    return open(name, options, state, clock, FileSystemInspector.NONE);
+    return open(name, options, state, clock, VolumeInspector.NONE);
   }
 
   @Override

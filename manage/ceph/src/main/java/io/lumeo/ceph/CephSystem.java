@@ -329,7 +329,7 @@ final class CephSystem implements StorageSystem {
         this,
         (inspection, clone, request, progress) ->
             clones.lookInto(inspection, item(clone.uuid()), request, progress),
-        clones,
+        clones::removeLeftover,
         locks.local(),
         this::newPlanId);
   }

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.commands.Command;
 import io.lumeo.commands.Commands;
-import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Outcome;
@@ -13,6 +12,7 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Symptom;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeInspector;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -36,7 +36,7 @@ record Client(StorageSystem system, CephClient other) {
   static Client of(Commands host, Map<String, String> options, Path state, InstantSource clock)
       throws StorageFailure {
     return new Client(
-        CephDriver.on(host, "ceph", options, state, clock, FileSystemInspector.NONE),
+        CephDriver.on(host, "ceph", options, state, clock, VolumeInspector.NONE),
         new CephClient(host, CephSettings.of("ceph", options)));
   }
 

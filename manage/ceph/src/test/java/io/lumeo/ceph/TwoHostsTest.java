@@ -4,12 +4,12 @@ import static io.lumeo.ceph.Client.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Moved;
+import io.lumeo.storage.VolumeInspector;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -138,12 +138,7 @@ class TwoHostsTest {
     var machine = new Machine("twin", "boot");
     return new Client(
         new CephSystem(
-            "ceph",
-            here.other(),
-            FileSystemInspector.NONE,
-            folder.resolve("here"),
-            machine,
-            () -> now),
+            "ceph", here.other(), VolumeInspector.NONE, folder.resolve("here"), machine, () -> now),
         here.other());
   }
 

@@ -8,27 +8,28 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.VolumeInspector;
 import java.io.IOException;
 
-/// A [VolumeInspector] that may also look into the volumes of a pool that nobody serves.
+/// Inspects the file systems on a volume that this process has open.
 @FunctionalInterface
-public interface FileSystemInspector extends VolumeInspector {
-  /// Nobody looks into any. No lambda, for the reason that [Serving#NOBODY] is none.
+public interface FileSystemInspector {
+  /// Refuses every inspection. No lambda, for the reason that [Serving#NOBODY] is none.
   FileSystemInspector NONE =
       new FileSystemInspector() {
         @Override
         public Inspection inspect(
-            String inspection, String address, InspectionRequest request, Progress progress)
+            String inspection, BlockDevice device, InspectionRequest request, Progress progress)
             throws StorageFailure {
-          throw new StorageFailure.Unsupported(
-              "no host looks into the volumes of this pool; mount the snapshot with 'lumeo volume mount' and look yourself");
+          return VolumeInspector.NONE.inspect(inspection, "", request, progress);
         }
       };
 
-  /// Looks into a volume that has no address. By default that is refused.
+  /// Looks into one volume.
   ///
-  /// @param device the volume, which the caller closes; it may be written to
-  default Inspection inspectUnserved(
+  /// @param inspection its name: what one that was killed leaves on the host goes by it
+  /// @param device the volume, which the caller closes; it is only read
+  Inspection inspect(
       String inspection, BlockDevice device, InspectionRequest request, Progress progress)
-      throws StorageFailure, IOException {
-    throw PoolInspections.notServed();
-  }
+      throws StorageFailure, IOException;
+
+  /// Removes what an interrupted inspection has left on the host.
+  default void removeLeftover(String inspection) throws StorageFailure {}
 }

@@ -13,15 +13,12 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.VolumeInspector;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Inspects snapshots of a pool through throw-away clones that are served over NBD, and finds the
 /// clones that were left behind. It needs only plans, so it works on a remote pool too.
@@ -34,7 +31,7 @@ public final class PoolInspections {
 
   private final StorageSystem system;
   private final Viewer viewer;
-  private final VolumeInspector host;
+  private final Cleanup cleanup;
   private final ChangeLocks locks;
   private final Supplier<PlanId> ids;
 
@@ -46,18 +43,22 @@ public final class PoolInspections {
         throws StorageFailure;
   }
 
+  /// Removes what an interrupted inspection has left on the host.
+  @FunctionalInterface
+  public interface Cleanup {
+    void removeLeftover(String inspection) throws StorageFailure;
+  }
+
   /// Inspections of any system that can clone and purge.
-  ///
-  /// @param host is asked to remove what interrupted ones have left
   public PoolInspections(
       StorageSystem system,
       Viewer viewer,
-      VolumeInspector host,
+      Cleanup cleanup,
       ChangeLocks locks,
       Supplier<PlanId> ids) {
     this.system = system;
     this.viewer = viewer;
-    this.host = host;
+    this.cleanup = cleanup;
     this.locks = locks;
     this.ids = ids;
   }
@@ -97,33 +98,6 @@ public final class PoolInspections {
     } finally {
       remove(new Change.Purge(clone.uuid()));
     }
-  }
-
-  /// The viewer of a pool: by the clone's address, else with the pool open in this process until
-  /// the host is done.
-  ///
-  /// @param connections open the pool in this process; null if another process has it
-  static Viewer viewer(String system, @Nullable Connections connections, FileSystemInspector host) {
-    return (inspection, clone, request, progress) -> {
-      var address = clone.attributes().address();
-      if (address != null) {
-        return host.inspect(inspection, address, request, progress);
-      }
-      if (connections == null) {
-        throw notServed();
-      }
-      try (var use = connections.open();
-          var device = use.pool().volumes().open(clone.name())) {
-        return host.inspectUnserved(inspection, device, request, progress);
-      } catch (IOException e) {
-        throw PoolFailures.of("open a volume of " + system, e);
-      }
-    };
-  }
-
-  static StorageFailure notServed() {
-    return new StorageFailure.Unsupported(
-        "nobody serves the pool, and only what is served can be looked into; run 'lumeo up' with its folder, then try again");
   }
 
   private Outcome remove(Change purge) throws StorageFailure {
@@ -179,7 +153,7 @@ public final class PoolInspections {
   public Outcome removeLeftover(UnfinishedPlan half) throws StorageFailure {
     for (var left : leftovers()) {
       if (left.plan().id().equals(half.plan().id())) {
-        host.removeLeftover(left.plan().id());
+        cleanup.removeLeftover(left.plan().id());
         return remove(left.plan().change());
       }
     }

@@ -25,6 +25,7 @@ import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.Words;
+import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.Volume;
 import io.lumeo.thin.Volumes;
 import java.util.ArrayList;
@@ -227,11 +228,15 @@ final class PoolPlanner {
   }
 
   private PoolDrafting createClone(CreateClone change) throws StorageFailure {
-    if (!PoolInspections.isOfInspection(change)) {
+    boolean isOfInspection = PoolInspections.isOfInspection(change);
+    if (!isOfInspection) {
       PoolGuards.tagsOfNew(change.tags());
     }
     var source = PoolGuards.volume(state, change.source());
-    PoolGuards.hasRoom(pool);
+    // That of an inspection is only read, so it needs no data block.
+    if (!isOfInspection || pool.status().mode() != PoolMode.OUT_OF_DATA_SPACE) {
+      PoolGuards.hasRoom(pool);
+    }
     PoolGuards.clockGoesOn(pool, 1);
     PoolGuards.nameIsFree(state, change.name());
     var tags = draft.newTags(change.tags(), state.uuid(source));

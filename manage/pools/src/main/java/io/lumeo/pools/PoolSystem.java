@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.Change;
@@ -400,7 +401,7 @@ public final class PoolSystem implements StorageSystem {
   public List<UnfinishedPlan> unfinished() throws StorageFailure {
     var begun = journal.unfinished();
     try {
-      return Stream.concat(begun.stream(), inspections(this).leftovers().stream()).toList();
+      return Stream.concat(begun.stream(), inspections().leftovers().stream()).toList();
     } catch (StorageFailure.Unreachable unseen) {
       // What was left in the pool is seen when it answers again.
       return begun;
@@ -420,7 +421,7 @@ public final class PoolSystem implements StorageSystem {
     var plan = unfinished.plan();
     checkOurs(plan);
     return PoolInspections.isLeftover(unfinished)
-        ? inspections(this).removeLeftover(unfinished)
+        ? inspections().removeLeftover(unfinished)
         : settle(unfinished, progress, PlanExecution::finish);
   }
 
@@ -455,17 +456,41 @@ public final class PoolSystem implements StorageSystem {
 
   @Override
   public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
-    return inspections(this).inspect(request, progress);
+    return inspections().inspect(request, progress);
   }
 
-  /// Inspections by this host and under these locks, whose clones `pool` makes: this system, or the
-  /// server of the same pool.
-  public PoolInspections inspections(StorageSystem pool) {
+  /// Opens the volumes of a pool by their names.
+  @FunctionalInterface
+  public interface Devices {
+    BlockDevice open(String name) throws IOException;
+  }
+
+  /// Inspections by this host and under these locks, whose clones the server of the same pool makes
+  /// and `devices` opens.
+  public PoolInspections inspectionsThrough(StorageSystem server, Devices devices) {
+    return inspections(server, viewer(devices));
+  }
+
+  private PoolInspections.Viewer viewer(Devices devices) {
+    return (inspection, clone, request, progress) -> {
+      try (var device = devices.open(clone.name())) {
+        return host.inspect(inspection, device, request, progress);
+      } catch (IOException e) {
+        throw PoolFailures.of("open a volume of " + name, e);
+      }
+    };
+  }
+
+  private PoolInspections inspections() {
+    return inspections(
+        this,
+        (inspection, clone, request, progress) ->
+            with(pool ->
+                viewer(pool.volumes()::open).lookInto(inspection, clone, request, progress)));
+  }
+
+  private PoolInspections inspections(StorageSystem pool, PoolInspections.Viewer viewer) {
     return new PoolInspections(
-        pool,
-        PoolInspections.viewer(pool.name(), pool.equals(this) ? connections : null, host),
-        host,
-        locks,
-        () -> PlanId.at(clock.instant(), random));
+        pool, viewer, host::removeLeftover, locks, () -> PlanId.at(clock.instant(), random));
   }
 }

@@ -66,7 +66,6 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
   private int changes;
   private boolean metTrouble;
   private boolean gone;
-  private boolean servesAll;
   int listings;
 
   /// What somebody else does between the last check of each change and the change.
@@ -109,7 +108,7 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
 
   @Override
   public OpenPool connect() throws IOException {
-    return new OpenPool(volumes, servesAll ? this::all : () -> List.copyOf(exports)) {
+    return new OpenPool(volumes, () -> List.copyOf(exports)) {
       @Override
       PoolSummary summary() throws IOException {
         if (gone) {
@@ -228,30 +227,6 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
       device.read(0, one);
       return one.get(ValueLayout.JAVA_BYTE, 0);
     }
-  }
-
-  /// Serves every volume from now on, at an address that is its name after `nbd://host/`.
-  void servesAll() {
-    servesAll = true;
-  }
-
-  void servesNothing() {
-    servesAll = false;
-  }
-
-  private List<ExportView> all() {
-    return volumes.list().stream()
-        .map(volume ->
-            new ExportView(
-                volume.name(),
-                null,
-                "nbd://host/" + volume.name(),
-                MIB,
-                false,
-                0,
-                List.of(),
-                IoView.NONE))
-        .toList();
   }
 
   /// Lets a client have the volume open.

@@ -3,6 +3,8 @@ package io.lumeo.pools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
 import io.lumeo.pools.ExamplePool.Killed;
 import io.lumeo.pools.ExamplePool.Trouble;
 import io.lumeo.storage.Change;
@@ -18,18 +20,19 @@ import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Unsupported;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A snapshot of a Lumeo pool is looked into by the host, through a clone that is served to it.
+/// A snapshot of a Lumeo pool is looked into by the host, through a throw-away clone.
 class PoolInspectionTest {
   private static final Inspection SOUND =
       new Inspection(List.of(new Finding("look", true, "")), List.of());
@@ -50,20 +53,17 @@ class PoolInspectionTest {
 
     @Override
     public Inspection inspect(
-        String inspection, String address, InspectionRequest wanted, Progress progress)
-        throws StorageFailure {
+        String inspection, BlockDevice device, InspectionRequest wanted, Progress progress)
+        throws StorageFailure, IOException {
       assertThat(another().unfinished()).as("others see that somebody is at it").isEmpty();
       if (fails) {
         throw new CommandFailed("nbdfuse is not there");
       }
-      var clone = address.replace("nbd://host/", "");
-      assertThat(pool.volume(clone).tags()).contains(OwnTags.VERIFY, OwnTags.CLONE);
-      try {
-        seen.add(pool.read(clone));
-        pool.write(clone, 9);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+      assertThat(another().inventory().volumes())
+          .anyMatch(it -> it.tags().containsAll(List.of(OwnTags.VERIFY, OwnTags.CLONE)));
+      var first = new byte[1];
+      device.read(0, MemorySegment.ofArray(first));
+      seen.add((int) first[0]);
       return SOUND;
     }
 
@@ -76,7 +76,6 @@ class PoolInspectionTest {
   @BeforeEach
   void make() throws Exception {
     pool = new ExamplePool(folder);
-    pool.servesAll();
     system = another();
     pool.foreign("v");
     pool.write("v", 5);
@@ -100,7 +99,7 @@ class PoolInspectionTest {
   }
 
   @Test
-  void theHostSeesWhatTheSnapshotHoldsAndMayWriteToIt() throws Exception {
+  void theHostSeesWhatTheSnapshotHolds() throws Exception {
     assertThat(system.inspect(request, Progress.none())).isEqualTo(SOUND);
     assertThat(host.seen).containsExactly(5);
     assertThat(pool.read("s")).isEqualTo(5);
@@ -117,12 +116,23 @@ class PoolInspectionTest {
   }
 
   @Test
-  void whatNobodyServesIsNotLookedInto() throws Exception {
-    pool.servesNothing();
-    assertThatThrownBy(() -> system.inspect(request, Progress.none()))
-        .isInstanceOf(Unsupported.class)
-        .hasMessageContaining("run 'lumeo up' with its folder");
-    assertThat(names()).containsExactlyInAnyOrder("v", "s");
+  void aPoolWithoutAFreeBlockIsLookedInto() throws Exception {
+    pool.volumes.createVolume("big", 32 * ExamplePool.MIB, Set.of(), null, null);
+    try (var big = pool.volumes.open("big")) {
+      var tooMuch = MemorySegment.ofArray(new byte[32 << 20]).fill((byte) 1);
+      assertThatThrownBy(() -> big.write(0, tooMuch))
+          .isInstanceOf(StorageException.OutOfSpace.class);
+    }
+    var clone = new Change.CreateClone(request.snapshot(), "c", true, ExamplePool.tags());
+    assertThatThrownBy(() -> system.plan(clone)).isInstanceOf(StorageFailure.OutOfSpace.class);
+
+    assertThat(system.inspect(request, Progress.none())).isEqualTo(SOUND);
+    assertThat(host.seen).containsExactly(5);
+    assertThat(names()).containsExactlyInAnyOrder("v", "s", "big");
+  }
+
+  @Test
+  void aSnapshotThatIsGoneIsNotFound() {
     var gone = new InspectionRequest("gone", true, List.of(), Map.of(), List.of(), null);
     assertThatThrownBy(() -> system.inspect(gone, Progress.none())).isInstanceOf(NotFound.class);
   }

@@ -6,6 +6,18 @@ import org.jspecify.annotations.Nullable;
 /// needs this host for it, which attaches the volume as a block device.
 @FunctionalInterface
 public interface VolumeInspector {
+  /// Refuses every inspection. No lambda, whose class each start would have to link.
+  VolumeInspector NONE =
+      new VolumeInspector() {
+        @Override
+        public Inspection inspect(
+            String inspection, String address, InspectionRequest request, Progress progress)
+            throws StorageFailure {
+          throw new StorageFailure.Unsupported(
+              "no host looks into the volumes of this pool; mount the snapshot with 'lumeo volume mount' and look yourself");
+        }
+      };
+
   /// Looks into one volume.
   ///
   /// @param inspection its name: what one that was killed leaves on the host goes by it

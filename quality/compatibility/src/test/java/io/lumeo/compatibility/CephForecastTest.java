@@ -26,10 +26,10 @@ import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Poll;
 import io.lumeo.forecasts.Samples;
 import io.lumeo.forecasts.SeriesKey;
-import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.reports.MarkdownReport;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.VolumeInspector;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Transcript;
 import java.nio.file.Path;
@@ -67,7 +67,7 @@ class CephForecastTest {
     var host = Transcript.read(Repository.root().resolve(RECORDED)).replay();
     var system =
         CephDriver.on(
-            host, "big", Map.of("pools", "example"), state, () -> NOW, FileSystemInspector.NONE);
+            host, "big", Map.of("pools", "example"), state, () -> NOW, VolumeInspector.NONE);
     var setup = new HostSetup(configuration.hosts().getFirst(), system, host);
     var seen = new PollResult.Seen(setup, NOW, system.inventory(), system.usage(), Duration.ZERO);
     var pool = seen.inventory().pool("example").orElseThrow();

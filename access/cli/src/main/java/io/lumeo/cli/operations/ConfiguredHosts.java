@@ -21,6 +21,7 @@ import io.lumeo.lvm.VolumeDevices;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.rest.client.DirectoryPool;
+import io.lumeo.rest.client.ServingInspector;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
@@ -268,8 +269,8 @@ public final class ConfiguredHosts {
     var system =
         pools
             .apply(pool)
-            .<StorageSystem>map(
-                access -> new PoolSystem(name, access, inspector, state, time, random))
+            .<StorageSystem>map(access ->
+                new PoolSystem(name, access, new ServingInspector(inspector), state, time, random))
             .orElseGet(() -> new DirectoryPool(name, pool, inspector, state, time, random));
     return new HostSetup(settings, system, heard);
   }

@@ -1,11 +1,11 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.block.TrustedFolder;
-import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.VolumeInspector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;
@@ -14,10 +14,10 @@ import java.util.function.Consumer;
 /// asked: the configuration names the pool, and inspections run unattended.
 ///
 /// @param pool its folder
-record OwnerWarning(Path pool, FileSystemInspector inspector, Consumer<String> warn)
-    implements FileSystemInspector {
+record OwnerWarning(Path pool, VolumeInspector inspector, Consumer<String> warn)
+    implements VolumeInspector {
   /// One that warns in the log, which is loaded only then.
-  OwnerWarning(Path pool, FileSystemInspector inspector) {
+  OwnerWarning(Path pool, VolumeInspector inspector) {
     this(
         pool,
         inspector,

@@ -4,17 +4,17 @@ import io.lumeo.commands.Commands;
 import io.lumeo.lvm.DeviceInspection;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.VolumeInspector;
 import java.nio.file.Path;
 
 /// Attaches NBD volumes as block devices of this host to inspect them.
 ///
 /// @param folder of inspections: each has a folder for its mounts there, and one for its device
-public record ServedVolumes(HostCommands host, Path folder) implements FileSystemInspector {
+public record ServedVolumes(HostCommands host, Path folder) implements VolumeInspector {
 
   /// Volumes as the commands of this host reach them.
   ///

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.helper.Allowlist;
-import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.VolumeInspector;
 import io.lumeo.testing.ScriptedCommands;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,7 +100,7 @@ class ServedVolumesTest {
   @Test
   void anotherUsersPoolIsNamedBeforeAnythingOfItIsMounted(@TempDir Path pool) throws Exception {
     var warnings = new ArrayList<String>();
-    var inspector = new OwnerWarning(pool, FileSystemInspector.NONE, warnings::add);
+    var inspector = new OwnerWarning(pool, VolumeInspector.NONE, warnings::add);
     for (int owner : new int[] {0, 54321}) {
       Files.setAttribute(pool, "unix:uid", owner);
       assertThatThrownBy(() -> inspector.inspect(INSPECTION, ADDRESS, REQUEST, Progress.none()))

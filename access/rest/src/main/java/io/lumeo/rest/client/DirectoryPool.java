@@ -1,7 +1,6 @@
 package io.lumeo.rest.client;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolFailures;
@@ -14,6 +13,7 @@ import io.lumeo.storage.Plan;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.UnfinishedPlan;
+import io.lumeo.storage.VolumeInspector;
 import io.lumeo.thin.PoolFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -41,7 +41,7 @@ public final class DirectoryPool extends ForwardingSystem {
   public DirectoryPool(
       String name,
       Path directory,
-      FileSystemInspector host,
+      VolumeInspector host,
       Path state,
       InstantSource clock,
       RandomGenerator random) {
@@ -59,7 +59,7 @@ public final class DirectoryPool extends ForwardingSystem {
   /// One whose volumes are not looked into.
   public DirectoryPool(
       String name, Path directory, Path state, InstantSource clock, RandomGenerator random) {
-    this(name, directory, FileSystemInspector.NONE, state, clock, random);
+    this(name, directory, VolumeInspector.NONE, state, clock, random);
   }
 
   /// The files of a folder's pool. Opening waits for other commands, but not for a server.
@@ -117,9 +117,7 @@ public final class DirectoryPool extends ForwardingSystem {
   }
 
   private Optional<RemoteSystem> lookForServer() throws IOException {
-    var found =
-        ServerClient.find(directory)
-            .map(server -> new RemoteSystem(name(), server, local::inspections));
+    var found = ServerClient.find(directory).map(server -> new RemoteSystem(name(), server, local));
     remote = found;
     return found;
   }

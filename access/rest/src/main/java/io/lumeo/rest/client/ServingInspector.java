@@ -1,31 +1,59 @@
 package io.lumeo.rest.client;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.block.FileDevice;
+import io.lumeo.block.OverlayDevice;
 import io.lumeo.nbd.PrivateServer;
 import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.VolumeInspector;
 import java.io.IOException;
+import java.nio.file.Files;
 
-/// An inspector for pools without a server: it serves the volume itself, on a private Unix socket,
-/// while `host` inspects it.
-record ServingInspector(FileSystemInspector host) implements FileSystemInspector {
+/// Serves a volume on a private Unix socket while `host` inspects it. What the host writes, as when
+/// it replays a log, goes to a temporary file: an inspection takes no data space of the pool.
+///
+/// @param scratchBytes how much the host may write
+public record ServingInspector(VolumeInspector host, long scratchBytes)
+    implements FileSystemInspector {
 
-  @Override
-  public Inspection inspect(
-      String inspection, String address, InspectionRequest request, Progress progress)
-      throws StorageFailure {
-    return host.inspect(inspection, address, request, progress);
+  /// One with room for the largest log of XFS, 2 GiB.
+  public ServingInspector(VolumeInspector host) {
+    this(host, 2L << 30);
   }
 
   @Override
-  public Inspection inspectUnserved(
+  public Inspection inspect(
       String inspection, BlockDevice device, InspectionRequest request, Progress progress)
       throws StorageFailure, IOException {
-    try (var server = PrivateServer.start(device)) {
-      return host.inspect(inspection, server.address(), request, progress);
+    try (var scratch = scratchFile();
+        var overlay = new OverlayDevice(device, scratch);
+        var server = PrivateServer.start(overlay)) {
+      var result = host.inspect(inspection, server.address(), request, progress);
+      var lost = overlay.failedWrite();
+      if (lost.isPresent()) {
+        // The host has met an I/O error, and would call a sound file system damaged.
+        throw new StorageFailure.CommandFailed(
+            "the inspection has no result, as a write of the file system could not be kept: %s; make room for temporary files, or look into a clone yourself"
+                .formatted(lost.get().getMessage()),
+            lost.get());
+      }
+      return result;
+    }
+  }
+
+  /// A sparse file without a name, so that nothing stays if this process is killed.
+  private FileDevice scratchFile() throws IOException {
+    var folder = Files.createTempDirectory("lumeo-overlay-");
+    var file = folder.resolve("pages");
+    try {
+      return FileDevice.create(file, scratchBytes);
+    } finally {
+      Files.deleteIfExists(file);
+      Files.delete(folder);
     }
   }
 

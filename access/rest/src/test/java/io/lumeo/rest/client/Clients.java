@@ -20,7 +20,7 @@ public final class Clients {
   }
 
   public static StorageSystem remote(ServerClient client, PoolSystem here) {
-    return new RemoteSystem(here.name(), client, here::inspections);
+    return new RemoteSystem(here.name(), client, here);
   }
 
   public static HealthView health(InetSocketAddress address) throws IOException {

@@ -109,9 +109,7 @@ class RemoteSystemTest {
             InstantSource.system(),
             new Random(1));
     return new RemoteSystem(
-        "pool",
-        new ServerClient(server, Token.in(directory), STEP, limit, healthLimit),
-        local::inspections);
+        "pool", new ServerClient(server, Token.in(directory), STEP, limit, healthLimit), local);
   }
 
   private void serve(Script script) {

@@ -3,7 +3,6 @@ package io.lumeo.cluster.driver;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.VolumeInfo;
-import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.pools.PoolInspections;
 import io.lumeo.pools.PoolParts;
 import io.lumeo.storage.Advisor;
@@ -221,13 +220,13 @@ final class ClusterSystem implements StorageSystem {
   }
 
   private PoolInspections inspections() {
-    var inspector = Objects.requireNonNullElse(host, FileSystemInspector.NONE);
+    var inspector = Objects.requireNonNullElse(host, VolumeInspector.NONE);
     return new PoolInspections(
         this,
         (inspection, clone, request, progress) ->
             content.serve(
                 clone, address -> inspector.inspect(inspection, address, request, progress)),
-        inspector,
+        inspector::removeLeftover,
         new ChangeLocks(state.resolve("locks").resolve(name)),
         this::newPlanId);
   }

@@ -1,0 +1,160 @@
+package io.lumeo.block;
+
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/// A copy-on-write overlay: it reads as its base, and what is written goes to a scratch device.
+///
+/// It is for a look at a disk that needs a few writes, such as the replay of a log. Nothing is
+/// durable, as only this object knows where each page is. Writes take turns. A discarded range
+/// reads as zeroes, and takes scratch space as a write does.
+public final class OverlayDevice implements BlockDevice {
+  private static final int PAGE_BYTES = 4096;
+  private static final MemorySegment ZEROES = MemorySegment.ofArray(new byte[1 << 16]);
+
+  private final BlockDevice base;
+  private final BlockDevice scratch;
+  private final long sizeBytes;
+
+  /// The number of each page that was written → its offset in `scratch`.
+  private final ConcurrentHashMap<Long, Long> pages = new ConcurrentHashMap<>();
+
+  private final ReentrantLock writing = new ReentrantLock();
+  private volatile @Nullable IOException failure;
+  private volatile boolean closed;
+
+  /// An overlay that reads as `base`. The caller closes both devices, after this one.
+  ///
+  /// @param base is never written to, and must not change
+  /// @param scratch its size bounds how much may be written, in pages of 4 KiB
+  public OverlayDevice(BlockDevice base, BlockDevice scratch) {
+    this.base = base;
+    this.scratch = scratch;
+    this.sizeBytes = base.sizeBytes();
+  }
+
+  /// Why a write was lost, if one was. What the writer then made of the disk says nothing about the
+  /// base.
+  public Optional<IOException> failedWrite() {
+    return Optional.ofNullable(failure);
+  }
+
+  @Override
+  public long sizeBytes() {
+    return sizeBytes;
+  }
+
+  @Override
+  public void read(long offset, MemorySegment target) throws IOException {
+    check(offset, target.byteSize());
+    base.read(offset, target);
+    for (long done = 0; done < target.byteSize(); ) {
+      long at = offset + done;
+      var part = withinOnePage(at, target.asSlice(done));
+      var place = pages.get(at / PAGE_BYTES);
+      if (place != null) {
+        scratch.read(place + at % PAGE_BYTES, part);
+      }
+      done += part.byteSize();
+    }
+  }
+
+  @Override
+  public boolean tryRead(long offset, MemorySegment target) throws IOException {
+    check(offset, target.byteSize());
+    return false;
+  }
+
+  private static MemorySegment withinOnePage(long offset, MemorySegment bytes) {
+    return bytes.asSlice(0, Math.min(bytes.byteSize(), PAGE_BYTES - offset % PAGE_BYTES));
+  }
+
+  @Override
+  public void write(long offset, MemorySegment source) throws IOException {
+    check(offset, source.byteSize());
+    writing.lock();
+    try {
+      for (long done = 0; done < source.byteSize(); ) {
+        var part = withinOnePage(offset + done, source.asSlice(done));
+        writeWithinOnePage(offset + done, part);
+        done += part.byteSize();
+      }
+    } catch (IOException e) {
+      failure = e;
+      throw e;
+    } finally {
+      writing.unlock();
+    }
+  }
+
+  private void writeWithinOnePage(long offset, MemorySegment part) throws IOException {
+    long page = offset / PAGE_BYTES;
+    var known = pages.get(page);
+    long place = known == null ? nextPlace() : known;
+    if (known == null && part.byteSize() < PAGE_BYTES) {
+      long begin = page * PAGE_BYTES;
+      var old = MemorySegment.ofArray(new byte[(int) Math.min(PAGE_BYTES, sizeBytes - begin)]);
+      base.read(begin, old);
+      scratch.write(place, old);
+    }
+    scratch.write(place + offset % PAGE_BYTES, part);
+    pages.put(page, place); // last, so that no reader finds the page half filled
+  }
+
+  private long nextPlace() throws StorageException {
+    long place = pages.mappingCount() * PAGE_BYTES;
+    if (place + PAGE_BYTES > scratch.sizeBytes()) {
+      throw new StorageException.OutOfSpace(
+          "the overlay has no room for more than %d bytes".formatted(place));
+    }
+    return place;
+  }
+
+  @Override
+  public void flush() throws IOException {
+    check(0, 0);
+  }
+
+  @Override
+  public void discard(long offset, long lengthBytes) throws IOException {
+    writeZeroes(offset, lengthBytes, ZeroMode.MAY_PUNCH);
+  }
+
+  @Override
+  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+    check(offset, lengthBytes);
+    for (long done = 0; done < lengthBytes; done += ZEROES.byteSize()) {
+      write(offset + done, ZEROES.asSlice(0, Math.min(ZEROES.byteSize(), lengthBytes - done)));
+    }
+  }
+
+  @Override
+  public boolean zeroesByPunching(long offset, long lengthBytes) {
+    return false;
+  }
+
+  /// All of it is data: holes are not told apart.
+  @Override
+  public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
+    check(offset, lengthBytes);
+    if (lengthBytes > 0) {
+      visitor.extent(offset, lengthBytes, ExtentState.DATA);
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+  }
+
+  private void check(long offset, long lengthBytes) throws StorageException {
+    if (closed) {
+      throw new StorageException.Failed("the overlay is closed");
+    }
+    checkRange(offset, lengthBytes);
+  }
+}
