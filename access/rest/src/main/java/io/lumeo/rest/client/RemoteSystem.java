@@ -66,13 +66,14 @@ record RemoteSystem(String name, ServerClient server, PoolSystem local) implemen
   @Override
   public Inventory inventory() throws StorageFailure {
     for (int look = 1; ; look++) {
-      var first = page("");
-      var last = first;
-      var volumes = new ArrayList<>(first.volumes());
-      while (last.volumes().size() == ServerClient.PAGE) {
-        last = page(volumes.getLast().name());
-        volumes.addAll(last.volumes());
+      var page = page("");
+      var first = page.system();
+      var volumes = new ArrayList<>(page.volumes());
+      while (page.rows().size() == ServerClient.PAGE) {
+        page = page(volumes.getLast().name());
+        volumes.addAll(page.volumes());
       }
+      var last = page.system();
       if (sequences(first).equals(sequences(last)) || look == LOOKS) {
         return new Inventory(
             name, first.takenAt(), last.pools(), volumes, last.devices(), last.warnings());
@@ -80,10 +81,10 @@ record RemoteSystem(String name, ServerClient server, PoolSystem local) implemen
     }
   }
 
-  private Inventory page(String after) throws StorageFailure {
+  private InventoryPage page(String after) throws StorageFailure {
     return server.get(
         SYSTEM + "/inventory?limit=" + ServerClient.PAGE + "&after=" + encode(after),
-        Inventory.class);
+        InventoryPage.class);
   }
 
   private static List<Long> sequences(Inventory inventory) {

@@ -13,9 +13,9 @@ import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
 import io.lumeo.rest.client.DriverBodies.Details;
 import io.lumeo.rest.client.DriverBodies.UnfinishedPlans;
+import io.lumeo.rest.client.InventoryPage;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ForwardingSystem;
-import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.StorageFailure;
@@ -55,7 +55,7 @@ final class DriverResources implements ResourceGroup {
     return Stream.of(
             Route.of("GET", INVENTORY, "all that it holds, as its driver sees it", this::inventory)
                 .paged()
-                .giving(Shape.one(Inventory.class)),
+                .giving(Shape.one(InventoryPage.class)),
             Route.of(
                     "GET",
                     INVENTORY + "/{uuid}",
@@ -111,9 +111,7 @@ final class DriverResources implements ResourceGroup {
             .sorted(Comparator.comparing(Volume::name))
             .limit(Page.limit(call))
             .toList();
-    return Answer.ok(
-        new Inventory(
-            all.system(), all.takenAt(), all.pools(), page, all.devices(), all.warnings()));
+    return Answer.ok(InventoryPage.of(all, page));
   }
 
   private Answer plan(Call call) throws StorageFailure, IOException {
