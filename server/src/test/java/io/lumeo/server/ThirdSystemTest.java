@@ -232,9 +232,16 @@ class ThirdSystemTest {
     api.ask("POST", "/policies", policy.formatted("exact", "books"));
     api.ask("POST", "/policies", policy.formatted("pattern", "b*"));
 
+    var books = RACK + "/volumes/books";
+    var name = "{\"name\": \"bills\"}";
+    var narrow = "{\"name\": \"t\", \"role\": \"operator\", \"scopes\": [\"systems/rack\"]}";
+    var bearer = "Bearer " + api.ask("POST", "/tokens", narrow).get("secret");
+
+    assertThat(api.ask("PATCH", books + "?dryRun=true", name, "Authorization", bearer).toString())
+        .as("for a token that may not see policies")
+        .doesNotContain("exact");
     for (var query : List.of("?dryRun=true", "")) {
-      var answer = api.ask("PATCH", RACK + "/volumes/books" + query, "{\"name\": \"bills\"}");
-      assertThat(answer.toString())
+      assertThat(api.ask("PATCH", books + query, name).toString())
           .contains("policy 'exact' selects by name, and takes no snapshots of 'bills'")
           .doesNotContain("pattern");
     }

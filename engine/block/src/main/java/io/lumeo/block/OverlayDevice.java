@@ -24,7 +24,8 @@ public final class OverlayDevice implements BlockDevice {
   private final ConcurrentHashMap<Long, Long> pages = new ConcurrentHashMap<>();
 
   private final ReentrantLock writing = new ReentrantLock();
-  private volatile @Nullable IOException failure;
+  private volatile @Nullable IOException scratchFailure;
+  private volatile StorageException.@Nullable Failed baseFailure;
   private volatile boolean closed;
 
   /// An overlay that reads as `base`. The caller closes both devices, after this one.
@@ -37,10 +38,16 @@ public final class OverlayDevice implements BlockDevice {
     this.sizeBytes = base.sizeBytes();
   }
 
-  /// Why a write was lost, if one was. What the writer then made of the disk says nothing about the
-  /// base.
-  public Optional<IOException> failedWrite() {
-    return Optional.ofNullable(failure);
+  /// Why the scratch device failed or had no room, if it did. What the user of the overlay then
+  /// made of the disk says nothing about the base.
+  public Optional<IOException> scratchFailure() {
+    return Optional.ofNullable(scratchFailure);
+  }
+
+  /// Why the base could no longer be reached, if that happened. A block that it could not read does
+  /// not count.
+  public Optional<StorageException.Failed> baseFailure() {
+    return Optional.ofNullable(baseFailure);
   }
 
   @Override
@@ -51,13 +58,13 @@ public final class OverlayDevice implements BlockDevice {
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
     check(offset, target.byteSize());
-    base.read(offset, target);
+    readBase(offset, target);
     for (long done = 0; done < target.byteSize(); ) {
       long at = offset + done;
       var part = withinOnePage(at, target.asSlice(done));
       var place = pages.get(at / PAGE_BYTES);
       if (place != null) {
-        scratch.read(place + at % PAGE_BYTES, part);
+        onScratch(() -> scratch.read(place + at % PAGE_BYTES, part));
       }
       done += part.byteSize();
     }
@@ -83,9 +90,6 @@ public final class OverlayDevice implements BlockDevice {
         writeWithinOnePage(offset + done, part);
         done += part.byteSize();
       }
-    } catch (IOException e) {
-      failure = e;
-      throw e;
     } finally {
       writing.unlock();
     }
@@ -93,16 +97,44 @@ public final class OverlayDevice implements BlockDevice {
 
   private void writeWithinOnePage(long offset, MemorySegment part) throws IOException {
     long page = offset / PAGE_BYTES;
+    long begin = page * PAGE_BYTES;
     var known = pages.get(page);
-    long place = known == null ? nextPlace() : known;
-    if (known == null && part.byteSize() < PAGE_BYTES) {
-      long begin = page * PAGE_BYTES;
-      var old = MemorySegment.ofArray(new byte[(int) Math.min(PAGE_BYTES, sizeBytes - begin)]);
-      base.read(begin, old);
-      scratch.write(place, old);
+    if (known != null) {
+      onScratch(() -> scratch.write(known + offset - begin, part));
+      return;
     }
-    scratch.write(place + offset % PAGE_BYTES, part);
-    pages.put(page, place); // last, so that no reader finds the page half filled
+    var whole = MemorySegment.ofArray(new byte[(int) Math.min(PAGE_BYTES, sizeBytes - begin)]);
+    if (part.byteSize() < whole.byteSize()) {
+      readBase(begin, whole);
+    }
+    whole.asSlice(offset - begin).copyFrom(part);
+    onScratch(() -> {
+      long place = nextPlace();
+      scratch.write(place, whole);
+      pages.put(page, place); // last, so that no reader finds the page half filled
+    });
+  }
+
+  private void readBase(long offset, MemorySegment target) throws IOException {
+    try {
+      base.read(offset, target);
+    } catch (StorageException.Failed e) {
+      baseFailure = e;
+      throw e;
+    }
+  }
+
+  private interface Io {
+    void run() throws IOException;
+  }
+
+  private void onScratch(Io io) throws IOException {
+    try {
+      io.run();
+    } catch (IOException e) {
+      scratchFailure = e;
+      throw e;
+    }
   }
 
   private long nextPlace() throws StorageException {

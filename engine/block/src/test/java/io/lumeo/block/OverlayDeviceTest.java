@@ -30,7 +30,20 @@ class OverlayDeviceTest extends BlockDeviceContract {
         System.arraycopy(bytes, 0, model, offset, bytes.length);
         assertThat(read(overlay, 0, size)).isEqualTo(model);
       }
-      assertThat(overlay.failedWrite()).isEmpty();
+      assertThat(overlay.scratchFailure()).isEmpty();
+    }
+  }
+
+  @Test
+  void aBaseThatIsGoneIsToldFromAScratchDeviceThatFails() throws IOException {
+    var base = new MemoryDevice(SIZE);
+    try (var overlay = new OverlayDevice(base, new MemoryDevice(SIZE))) {
+      base.close();
+      assertThatThrownBy(() -> overlay.write(1, MemorySegment.ofArray(new byte[1])))
+          .isInstanceOf(StorageException.Failed.class);
+
+      assertThat(overlay.baseFailure()).isPresent();
+      assertThat(overlay.scratchFailure()).isEmpty();
     }
   }
 
@@ -48,7 +61,7 @@ class OverlayDeviceTest extends BlockDeviceContract {
 
       assertThat(read(overlay, 0, 3)).containsExactly(7, 7, 0);
       assertThat(read(overlay, size - 2, 2)).containsExactly(0, 7);
-      assertThat(overlay.failedWrite()).containsInstanceOf(StorageException.OutOfSpace.class);
+      assertThat(overlay.scratchFailure()).containsInstanceOf(StorageException.OutOfSpace.class);
     }
   }
 }

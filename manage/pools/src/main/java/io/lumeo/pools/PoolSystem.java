@@ -476,7 +476,7 @@ public final class PoolSystem implements StorageSystem {
       try (var device = devices.open(clone.name())) {
         return host.inspect(inspection, device, request, progress);
       } catch (IOException e) {
-        throw PoolFailures.of("open a volume of " + name, e);
+        throw PoolFailures.of("reach the pool of " + name, e);
       }
     };
   }

@@ -29,20 +29,39 @@ public record ServingInspector(VolumeInspector host, long scratchBytes)
   public Inspection inspect(
       String inspection, BlockDevice device, InspectionRequest request, Progress progress)
       throws StorageFailure, IOException {
-    try (var scratch = scratchFile();
+    try (var scratch = temporary(this::scratchFile);
         var overlay = new OverlayDevice(device, scratch);
-        var server = PrivateServer.start(overlay)) {
+        var server = temporary(() -> PrivateServer.start(overlay))) {
       var result = host.inspect(inspection, server.address(), request, progress);
-      var lost = overlay.failedWrite();
-      if (lost.isPresent()) {
-        // The host has met an I/O error, and would call a sound file system damaged.
-        throw new StorageFailure.CommandFailed(
-            "the inspection has no result, as a write of the file system could not be kept: %s; make room for temporary files, or look into a clone yourself"
-                .formatted(lost.get().getMessage()),
-            lost.get());
+      // After either of these the host has met an I/O error, and would call a sound disk damaged.
+      if (overlay.baseFailure().isPresent()) {
+        throw overlay.baseFailure().get();
+      }
+      if (overlay.scratchFailure().isPresent()) {
+        throw noRoom(overlay.scratchFailure().get());
       }
       return result;
     }
+  }
+
+  private interface Making<T> {
+    T make() throws IOException;
+  }
+
+  /// Makes what needs temporary files, whose failure is not the pool's.
+  private static <T> T temporary(Making<T> making) throws StorageFailure {
+    try {
+      return making.make();
+    } catch (IOException e) {
+      throw noRoom(e);
+    }
+  }
+
+  private static StorageFailure noRoom(IOException cause) {
+    return new StorageFailure.CommandFailed(
+        "the inspection has no result, as its temporary files could not be written: %s; make room for temporary files, or look into a clone yourself"
+            .formatted(cause.getMessage()),
+        cause);
   }
 
   /// A sparse file without a name, so that nothing stays if this process is killed.

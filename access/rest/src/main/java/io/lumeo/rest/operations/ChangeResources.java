@@ -352,7 +352,12 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     try {
       var result =
           systems.changes().guardedBy(gate).dryRun(call.flag(Route.DRY_RUN)).change(request);
-      return ChangeView.of(result, systems.view(host.name(), result), begun);
+      // A token for some volumes learns nothing of policies.
+      var plan =
+          call.caller().reaches(List.of("policies"))
+              ? systems.view(host.name(), result)
+              : result.view();
+      return ChangeView.of(result, plan, begun);
     } finally {
       systems.refresh(host.name(), call);
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.MemoryDevice;
+import io.lumeo.block.StorageException;
 import io.lumeo.nbd.NbdClient;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.Inspection.Finding;
@@ -38,6 +39,18 @@ class ServingInspectorTest {
     assertThatThrownBy(() -> inspect(LOG_BYTES / 2))
         .isInstanceOf(StorageFailure.CommandFailed.class)
         .hasMessageStartingWith("the inspection has no result");
+  }
+
+  @Test
+  void norIsAVolumeThatCanNoLongerBeReached() {
+    var inspector =
+        new ServingInspector((_, address, _, _) -> {
+          volume.close();
+          return new Inspection(List.of(replayLog(address)), List.of());
+        });
+
+    assertThatThrownBy(() -> inspector.inspect("one", volume, REQUEST, Progress.none()))
+        .isInstanceOf(StorageException.Failed.class);
   }
 
   private Inspection inspect(long scratchBytes) throws StorageFailure, IOException {
