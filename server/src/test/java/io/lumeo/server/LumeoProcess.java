@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 
 /// `lumeo up` as a process of its own, as the shell would start it.
 final class LumeoProcess implements AutoCloseable {
+
   /// How long anything may take on a machine that has much else to do.
   private static final int SECONDS = (int) Timeouts.HANG.toSeconds();
 
@@ -47,6 +48,13 @@ final class LumeoProcess implements AutoCloseable {
         .addAll(
             0,
             List.of("unshare", "--net", "sh", "-c", "busybox ifconfig lo up && exec \"$@\"", "sh"));
+    return up(command, directory);
+  }
+
+  /// As above, with SIGHUP ignored.
+  static LumeoProcess upUnderNohup(Path directory) throws Exception {
+    var command = command(List.of("up", directory.toString(), "--rest", "0"));
+    command.command().add(command.command().indexOf(Launcher.path()), "nohup");
     return up(command, directory);
   }
 

@@ -119,6 +119,13 @@ class UpIT {
   }
 
   @Test
+  void aServerUnderNohupTakesANewPolicy() throws Exception {
+    try (var _ = LumeoProcess.upUnderNohup(directory)) {
+      ok("policy add vol0 --hourly", "vol0");
+    }
+  }
+
+  @Test
   void whatAKilledServerLeftIsNotInTheWay() throws Exception {
     try (var up = LumeoProcess.up(directory)) {
       write(up, 9);

@@ -1,5 +1,6 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.agent.Signals;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
@@ -131,7 +132,7 @@ record ConfigurationActivation(ProcessEnvironment environment, ConfigurationFile
     try (var database = Database.openBeside(environment.statePlace(configuration))) {
       ConfigurationHistory.open(database, environment.time())
           .announce(sources, environment.author(), reason);
-      hangUp(pid);
+      askToReload(pid);
       for (int i = 0; i < RELOAD_POLLS; i++) {
         var version = latestIfSame(database, sources);
         if (version.isPresent()) {
@@ -148,8 +149,9 @@ record ConfigurationActivation(ProcessEnvironment environment, ConfigurationFile
             .formatted(pid));
   }
 
-  private void hangUp(long pid) throws IOException, InterruptedException {
-    var kill = Command.of("kill", "-HUP", Long.toString(pid)).within(Duration.ofSeconds(10));
+  private void askToReload(long pid) throws IOException, InterruptedException {
+    var kill =
+        Command.of("kill", "-" + Signals.RELOAD, Long.toString(pid)).within(Duration.ofSeconds(10));
     try {
       var result = environment.connections().local(false).run(kill);
       if (!result.succeeded()) {

@@ -139,7 +139,7 @@ class ConfigurationCommandsTest {
       assertThat(lumeo.ok("config history"))
           .as("whose change it was, and not who read it")
           .containsPattern(" 2 +\\S+ +%s +longer\n".formatted(lumeo.surroundings().author()));
-      assertThat(ran).containsExactly("kill -HUP " + ProcessHandle.current().pid());
+      assertThat(ran).containsExactly("kill -URG " + ProcessHandle.current().pid());
 
       assertThat(lumeo.ok("config rollback 1 --yes")).isEqualTo("version 3 is in force\n");
       assertThat(Files.readString(file)).contains("daily: 7");

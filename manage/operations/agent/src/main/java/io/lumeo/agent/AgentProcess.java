@@ -29,6 +29,7 @@ public final class AgentProcess {
     // the process.
     var reloads = new PendingReload();
     signals.accept("HUP", reloads::ask);
+    signals.accept(Signals.RELOAD, reloads::ask);
     try (var agent = Agent.open(file, parts);
         var _ = HeapWatch.begin(HEAP_WATCHED_EVERY)) {
       reloads.to(agent::reload);

@@ -44,6 +44,7 @@ public final class EmbeddedAgent implements AutoCloseable {
             reloads.ask();
           }
         });
+    Signals.on(Signals.RELOAD, reloads::ask);
     var agent = Agent.open(file, parts);
     reloads.to(agent::reload);
     return new EmbeddedAgent(agent, Supervisor.ofProcess());

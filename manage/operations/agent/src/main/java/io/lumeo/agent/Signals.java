@@ -8,6 +8,11 @@ import java.lang.reflect.Proxy;
 /// The JDK has no other way than `sun.misc.Signal`, which javac warns of wherever it is named; so
 /// it is called by name.
 public final class Signals {
+  /// What commands send to have an agent reload its configuration. SIGHUP does the same, but under
+  /// `nohup` it is ignored, and a JVM leaves it so. This one ends no process that does not expect
+  /// it.
+  public static final String RELOAD = "URG";
+
   private Signals() {}
 
   /// Runs `action`, on a thread of the JDK's, whenever the process gets a signal.
