@@ -110,7 +110,13 @@ public final class HtmlReport extends ReportPage {
                 element("p", problem.meaning()),
                 element("p", since).with("class", "soft"))
             .with("class", String.join(" ", "concern", problem.severity().word()));
-    var steps = problem.next().stream().map(step -> element("li", element("code", step))).toList();
+    var steps =
+        problem.next().stream()
+            .map(step ->
+                ReportedProblem.isCommand(step)
+                    ? element("li", element("code", step))
+                    : element("li", step))
+            .toList();
     body.add(steps.isEmpty() ? card : card.add(element("ul").addAll(steps)));
   }
 

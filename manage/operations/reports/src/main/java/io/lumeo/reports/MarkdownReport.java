@@ -44,7 +44,10 @@ public final class MarkdownReport extends ReportPage {
   void problem(ReportedProblem problem, String title, String since) {
     heading(3, title);
     blocks.add(escape(problem.meaning() + " " + since));
-    list(problem.next().stream().map(MarkdownReport::code).toList());
+    list(
+        problem.next().stream()
+            .map(step -> ReportedProblem.isCommand(step) ? code(step) : escape(step))
+            .toList());
   }
 
   @Override

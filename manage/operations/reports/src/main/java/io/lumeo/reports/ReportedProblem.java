@@ -21,6 +21,11 @@ public record ReportedProblem(
     next = List.copyOf(next);
   }
 
+  /// Whether one of the steps is a command. A sentence begins with a capital, and no command does.
+  static boolean isCommand(String step) {
+    return !step.isEmpty() && !Character.isUpperCase(step.codePointAt(0));
+  }
+
   /// An alert that fires.
   public static ReportedProblem of(Notice notice) {
     return new ReportedProblem(

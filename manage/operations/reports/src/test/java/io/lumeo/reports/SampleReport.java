@@ -58,7 +58,7 @@ final class SampleReport {
                 "db1",
                 "Data of pool vg0/pool0 on db1 is 91 % full",
                 "When it is full, writes to every volume of the pool wait and then fail.",
-                List.of("lvextend -L +10G vg0/pool0", "fstrim -av"),
+                List.of("lvextend -L +10G vg0/pool0", "fstrim -av", "Stop the writer."),
                 NOW.minus(Duration.ofHours(3)))),
         List.of(
             new ReportedAction(
