@@ -27,7 +27,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} has no free data space"
-          description: "Writes that need new space wait, and fail after a minute unless the pool is extended; file systems on it may then turn read-only."
+          description: "Writes that need new space wait, and fail after a time-out unless the pool is extended; file systems on it may then turn read-only."
           next_steps: "Extend the pool, or remove snapshots you can spare.\nlumeo doctor --host {{ $labels.host }} # only looks"
       - alert: PoolNeedsCheck
         expr: "lumeo_thin_pool_state{state=\"needs_check\"} >= 1"

@@ -8,6 +8,7 @@ import io.lumeo.storage.StorageFailure.Cancelled;
 import io.lumeo.storage.StorageFailure.CommandFailed;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -106,7 +107,8 @@ final class AttachedVolume implements AutoCloseable {
   public void close() throws StorageFailure {
     boolean interrupted = Thread.interrupted();
     try {
-      removeLeftover(host, folder);
+      // Ctrl-C ends nbdfuse too, and then the device no longer names its file.
+      takeDown(host, folder, device.isEmpty() ? devicesOf(host, folder) : List.of(device));
       if (!isOver(PATIENCE.toMillis())) {
         thread.interrupt();
       }
@@ -119,12 +121,26 @@ final class AttachedVolume implements AutoCloseable {
 
   /// Takes down what there is of one, also what a process that was killed has left.
   static void removeLeftover(HostCommands host, Path folder) throws StorageFailure {
-    var devices =
-        host.run(
-            Command.of(
-                "losetup", "--noheadings", "--output", "NAME", "--associated", disk(folder)));
-    for (var device : devices.stdout().lines().toList()) {
-      host.run(Command.of("losetup", "--detach", device.strip()));
+    takeDown(host, folder, devicesOf(host, folder));
+  }
+
+  /// By the file's name: `losetup --associated` asks the file, and finds nothing once `nbdfuse` is
+  /// dead.
+  private static List<String> devicesOf(HostCommands host, Path folder) throws StorageFailure {
+    var names = List.of(disk(folder), disk(folder) + " (deleted)");
+    return host.run(Command.of("losetup", "--noheadings", "--list", "--output", "NAME,BACK-FILE"))
+        .stdout()
+        .lines()
+        .map(line -> line.strip().split(" +", 2))
+        .filter(fields -> fields.length == 2 && names.contains(fields[1]))
+        .map(fields -> fields[0])
+        .toList();
+  }
+
+  private static void takeDown(HostCommands host, Path folder, List<String> devices)
+      throws StorageFailure {
+    for (var device : devices) {
+      host.run(Command.of("losetup", "--detach", device));
     }
     host.run(Command.of("umount", "--lazy", folder.toString()));
     host.run(Command.of("rmdir", folder.toString()));

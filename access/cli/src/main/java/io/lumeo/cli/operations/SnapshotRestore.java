@@ -142,7 +142,8 @@ final class SnapshotRestore extends SnapshotCommand {
     }
     try {
       return line(
-          found, restores.files(found.host(), found.snapshot(), files, folder, Progress.none()));
+          found,
+          restores.files(found.host(), found.snapshot(), files, folder, session.inspection()));
     } finally {
       if (isNew) {
         run(found, "rmdir", folder.toString()); // succeeds only if nothing was copied

@@ -2,7 +2,6 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.runs.VerificationRun;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,7 +50,7 @@ final class SnapshotVerify extends SnapshotCommand {
 
   private ActionResult verify(LocalOperations place, Found found)
       throws IOException, InterruptedException {
-    return new VerificationRun(place.on(found.host()), Progress.none())
+    return new VerificationRun(place.on(found.host()), session.inspection())
         .verify(
             session.environment().actor(),
             found.snapshot().uuid(),

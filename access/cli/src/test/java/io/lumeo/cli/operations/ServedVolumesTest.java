@@ -47,7 +47,9 @@ class ServedVolumesTest {
           ? ScriptedCommands.success("/dev/loop7\n")
           : ScriptedCommands.failure(1, "no such file");
     } else if (line.startsWith("losetup --noheadings")) {
-      return ScriptedCommands.success(isServed ? "/dev/loop7\n" : "");
+      return ScriptedCommands.success(
+          "/dev/loop10 /srv/disk\n/dev/loop7  /run/lumeo-helper/inspect/%s-volume/disk (deleted)\n"
+              .formatted(INSPECTION));
     } else if (line.startsWith("umount --lazy")) {
       detached.countDown();
     } else if (command.program().equals("blkid")) {
@@ -93,6 +95,7 @@ class ServedVolumesTest {
     assertThat(host.ran()).allMatch(Allowlist::allows);
     assertThat(ran())
         .contains("losetup --detach /dev/loop7")
+        .doesNotContain("losetup --detach /dev/loop10")
         .anyMatch(line -> line.startsWith("umount --lazy "));
   }
 

@@ -58,10 +58,10 @@ public record ServingInspector(VolumeInspector host, long scratchBytes)
   }
 
   private static StorageFailure noRoom(IOException cause) {
-    return new StorageFailure.CommandFailed(
+    return new StorageFailure.OutOfSpace(
         "the inspection has no result, as its temporary files could not be written: %s; make room for temporary files, or look into a clone yourself"
             .formatted(cause.getMessage()),
-        cause);
+        0);
   }
 
   /// A sparse file without a name, so that nothing stays if this process is killed.

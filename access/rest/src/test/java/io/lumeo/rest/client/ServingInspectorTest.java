@@ -37,7 +37,7 @@ class ServingInspectorTest {
   @Test
   void aWriteThatFindsNoPlaceIsNotTakenForDamage() {
     assertThatThrownBy(() -> inspect(LOG_BYTES / 2))
-        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .isInstanceOf(StorageFailure.OutOfSpace.class)
         .hasMessageStartingWith("the inspection has no result");
   }
 

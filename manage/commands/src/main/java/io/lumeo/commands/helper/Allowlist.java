@@ -193,7 +193,7 @@ public final class Allowlist {
       mkdir -p -m 700 {ATTACHED}
       nbdfuse {SHOWN} {SERVED}
       losetup --find --show {SHOWN}
-      losetup --noheadings --output NAME --associated {SHOWN}
+      losetup --noheadings --list --output NAME,BACK-FILE
       losetup --detach {DEVICE}
       umount --lazy {ATTACHED}
       rmdir {ATTACHED}

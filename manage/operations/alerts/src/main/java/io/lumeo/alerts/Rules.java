@@ -73,7 +73,7 @@ public final class Rules {
           poolState("out_of_data")
               .says(
                   "{Term} {vg}/{pool} on {host} has no free data space",
-                  "Writes that need new space wait, and fail after a minute unless the pool is extended; file systems on it may then turn read-only.",
+                  "Writes that need new space wait, and fail after a time-out unless the pool is extended; file systems on it may then turn read-only.",
                   "Extend the pool, or remove snapshots you can spare.",
                   DOCTOR);
       case POOL_NEEDS_CHECK ->
