@@ -67,7 +67,15 @@ final class ContentInspection {
     for (var path : request.copyOut()) {
       copyOut(path, request);
     }
-    return new Inspection(List.copyOf(findings), List.copyOf(copied));
+    var inspection = new Inspection(List.copyOf(findings), List.copyOf(copied));
+    if (progress.isCancelled() && inspection.verdict() == Verdict.FAILED) {
+      // Ctrl-C ends a checker too, which then seems to have found damage.
+      var first = inspection.with(Verdict.FAILED).getFirst();
+      throw new Cancelled(
+          "the inspection was stopped, so this is not confirmed: %s: %s"
+              .formatted(first.check(), first.detail()));
+    }
+    return inspection;
   }
 
   private void open(DiskContent content, InspectionRequest request) throws StorageFailure {

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,8 +26,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// `/dev/fuse`.
 @Tag("cli")
 class OwnPoolInspectionIT {
-  /// No other test has a volume of this size, so it tells our loop device from theirs.
-  private static final long ODD_SECTORS = 37 * 2048 + 128;
+  /// Tells our loop device from those of other tests, and of earlier runs.
+  private final long oddSectors = 37 * 2048 + 8 * (1 + new Random().nextLong(20_000));
 
   @TempDir Path pool;
   @TempDir Path scratch;
@@ -69,11 +70,15 @@ class OwnPoolInspectionIT {
     assertThat(run("volume", "list")).doesNotContain("verify");
   }
 
-  @Test
-  void ctrlCIsNotTakenForDamageAndLeavesNothing() throws IOException {
-    var stopped = verifyUntil("INT", "");
+  /// A terminal signals the whole process group; `kill` reaches no checker, which goes on.
+  @ParameterizedTest
+  @ValueSource(strings = {"kill -INT 0", "kill -TERM $PPID; exec tail -f /dev/null"})
+  void aStopIsNotTakenForDamageAndLeavesNothing(String checker) throws IOException {
+    var stopped = verifyUntil(checker, "");
 
-    assertThat(stopped.stdout()).contains("was stopped").doesNotContain("relied on");
+    assertThat(stopped.stdout())
+        .containsPattern("was (stopped|interrupted)")
+        .doesNotContain("relied on");
     assertThat(run("volume", "list")).doesNotContain("verify");
     await().until(() -> !isAttached());
   }
@@ -81,24 +86,25 @@ class OwnPoolInspectionIT {
   @Test
   void whatAKilledVerificationHasLeftIsTakenDown() throws IOException {
     var finish = "lumeo plan finish $(lumeo plan list | grep -oE -m1 '[0-9A-Z]{26}')";
-    var killed = verifyUntil("KILL", "cat /sys/block/loop*/size; " + finish).expectSuccess();
+    var killed =
+        verifyUntil("kill -KILL 0", "cat /sys/block/loop*/size; " + finish).expectSuccess();
 
-    assertThat(killed.stdout().lines()).as("it was attached").contains(Long.toString(ODD_SECTORS));
+    assertThat(killed.stdout().lines()).as("it was attached").contains(Long.toString(oddSectors));
     assertThat(run("volume", "list")).doesNotContain("verify");
     await().until(() -> !isAttached());
   }
 
-  /// Verifies with a checker that sends a signal to the whole process group, as a terminal does.
-  /// That checker is seen only in a mount namespace, where `afterwards` runs too.
-  private Tool.Result verifyUntil(String signal, String afterwards) throws IOException {
+  /// Verifies with a script in the place of the checker. That is so only in a mount namespace,
+  /// where `afterwards` runs too.
+  private Tool.Result verifyUntil(String checks, String afterwards) throws IOException {
     run("pool", "create", "--data-size", "128M", "--meta-size", "8M");
-    run("volume", "create", "v", ODD_SECTORS * 512);
+    run("volume", "create", "v", oddSectors * 512);
     try (var lumeo = LumeoUp.in(pool)) {
       lumeo.mount("v", Files.createDirectory(scratch.resolve("mnt")), "--fs", "ext4");
     }
     run("snapshot", "create", "v", "s");
     var checker = scratch.resolve("e2fsck");
-    Files.writeString(checker, "#!/bin/sh\nkill -%s 0\n".formatted(signal));
+    Files.writeString(checker, "#!/bin/sh\n" + checks + "\n");
     Files.setPosixFilePermissions(checker, PosixFilePermissions.fromString("rwx------"));
     var script =
         """
@@ -111,9 +117,9 @@ class OwnPoolInspectionIT {
         .run(script + afterwards, Launcher.path(), checker, Tool.find("e2fsck"));
   }
 
-  private static boolean isAttached() {
+  private boolean isAttached() {
     var sizes = Tool.named("sh").run("-c", "cat /sys/block/loop*/size").stdout();
-    return sizes.lines().anyMatch(Long.toString(ODD_SECTORS)::equals);
+    return sizes.lines().anyMatch(Long.toString(oddSectors)::equals);
   }
 
   private String run(Object... words) {

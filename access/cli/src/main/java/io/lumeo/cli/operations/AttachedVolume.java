@@ -55,8 +55,10 @@ final class AttachedVolume implements AutoCloseable {
     }
   }
 
+  /// The file is called as its folder, since a loop device keeps no more of its path than that once
+  /// `nbdfuse` has ended.
   private static String disk(Path folder) {
-    return folder.resolve("disk").toString();
+    return folder.resolve(folder.getFileName()).toString();
   }
 
   String device() {
@@ -107,8 +109,7 @@ final class AttachedVolume implements AutoCloseable {
   public void close() throws StorageFailure {
     boolean interrupted = Thread.interrupted();
     try {
-      // Ctrl-C ends nbdfuse too, and then the device no longer names its file.
-      takeDown(host, folder, device.isEmpty() ? devicesOf(host, folder) : List.of(device));
+      removeLeftover(host, folder);
       if (!isOver(PATIENCE.toMillis())) {
         thread.interrupt();
       }
@@ -121,28 +122,23 @@ final class AttachedVolume implements AutoCloseable {
 
   /// Takes down what there is of one, also what a process that was killed has left.
   static void removeLeftover(HostCommands host, Path folder) throws StorageFailure {
-    takeDown(host, folder, devicesOf(host, folder));
+    for (var device : devicesOf(host, folder)) {
+      host.run(Command.of("losetup", "--detach", device));
+    }
+    host.run(Command.of("umount", "--lazy", folder.toString()));
+    host.run(Command.of("rmdir", folder.toString()));
   }
 
   /// By the file's name: `losetup --associated` asks the file, and finds nothing once `nbdfuse` is
   /// dead.
   private static List<String> devicesOf(HostCommands host, Path folder) throws StorageFailure {
-    var names = List.of(disk(folder), disk(folder) + " (deleted)");
+    var end = "/" + folder.getFileName();
     return host.run(Command.of("losetup", "--noheadings", "--list", "--output", "NAME,BACK-FILE"))
         .stdout()
         .lines()
-        .map(line -> line.strip().split(" +", 2))
-        .filter(fields -> fields.length == 2 && names.contains(fields[1]))
-        .map(fields -> fields[0])
+        .map(String::strip)
+        .filter(line -> line.endsWith(end) || line.endsWith(end + " (deleted)"))
+        .map(line -> line.split(" ", 2)[0])
         .toList();
-  }
-
-  private static void takeDown(HostCommands host, Path folder, List<String> devices)
-      throws StorageFailure {
-    for (var device : devices) {
-      host.run(Command.of("losetup", "--detach", device));
-    }
-    host.run(Command.of("umount", "--lazy", folder.toString()));
-    host.run(Command.of("rmdir", folder.toString()));
   }
 }

@@ -12,7 +12,6 @@ import io.lumeo.cli.HostOptions;
 import io.lumeo.cli.Output;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.cli.ProgressBar;
 import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.storage.StorageSystems;
@@ -20,7 +19,6 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Address;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.io.IOException;
@@ -41,13 +39,6 @@ record OperationsSession(ProcessEnvironment environment, Console console, StopSi
 
   Instant now() {
     return environment.time().instant();
-  }
-
-  /// The progress of an inspection. From now on Ctrl-C stops it, and lets it detach what it has
-  /// attached.
-  Progress inspection() {
-    stop.arm();
-    return new ProgressBar(console.err(), false, stop::isAsked);
   }
 
   /// The progress of a transfer, which from now on Ctrl-C stops.

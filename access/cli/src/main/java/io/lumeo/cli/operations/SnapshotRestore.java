@@ -23,8 +23,7 @@ import picocli.CommandLine.Option;
     name = "restore",
     footer = {
       "",
-      "Files are never overwritten. Getting them takes root, and a pool in a folder must be served"
-          + " ('lumeo up').",
+      "Files are never overwritten. Getting them takes root.",
       "In place, what the volume holds now is kept in a snapshot first, and a volume that is in use"
           + " changes only when it is activated anew, which is said."
     })
@@ -140,10 +139,8 @@ final class SnapshotRestore extends SnapshotCommand {
     if (to == null) {
       requireOwn(found, folder);
     }
-    try {
-      return line(
-          found,
-          restores.files(found.host(), found.snapshot(), files, folder, session.inspection()));
+    try (var stop = InspectionStop.arm(session.stop())) {
+      return line(found, restores.files(found.host(), found.snapshot(), files, folder, stop));
     } finally {
       if (isNew) {
         run(found, "rmdir", folder.toString()); // succeeds only if nothing was copied

@@ -50,12 +50,14 @@ final class SnapshotVerify extends SnapshotCommand {
 
   private ActionResult verify(LocalOperations place, Found found)
       throws IOException, InterruptedException {
-    return new VerificationRun(place.on(found.host()), session.inspection())
-        .verify(
-            session.environment().actor(),
-            found.snapshot().uuid(),
-            found.name(),
-            sentinels == null ? List.of() : sentinels,
-            Optional.ofNullable(manifest));
+    try (var stop = InspectionStop.arm(session.stop())) {
+      return new VerificationRun(place.on(found.host()), stop)
+          .verify(
+              session.environment().actor(),
+              found.snapshot().uuid(),
+              found.name(),
+              sentinels == null ? List.of() : sentinels,
+              Optional.ofNullable(manifest));
+    }
   }
 }

@@ -48,8 +48,7 @@ class ServedVolumesTest {
           : ScriptedCommands.failure(1, "no such file");
     } else if (line.startsWith("losetup --noheadings")) {
       return ScriptedCommands.success(
-          "/dev/loop10 /srv/disk\n/dev/loop7  /run/lumeo-helper/inspect/%s-volume/disk (deleted)\n"
-              .formatted(INSPECTION));
+          "/dev/loop10 /srv/disk\n/dev/loop7  /%s-volume (deleted)\n".formatted(INSPECTION));
     } else if (line.startsWith("umount --lazy")) {
       detached.countDown();
     } else if (command.program().equals("blkid")) {

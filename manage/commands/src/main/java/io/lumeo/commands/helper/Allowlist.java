@@ -84,7 +84,7 @@ public final class Allowlist {
     types.put("RANGE_SCRIPT", Pattern.quote(MountSandbox.RANGE_SCRIPT));
     types.put("MODE", "r[ow]");
     types.put("ATTACHED", INSPECTIONS + "/" + PLAN + "-volume");
-    types.put("SHOWN", INSPECTIONS + "/" + PLAN + "-volume/disk");
+    types.put("SHOWN", INSPECTIONS + "/" + PLAN + "-volume/" + PLAN + "-volume");
     types.put("SERVED", "nbd\\+unix:///[A-Za-z0-9._~%-]++\\?socket=" + PARTS);
     types.put("INSPECTED", "ext[234]|xfs");
     types.put(

@@ -149,10 +149,6 @@ public final class VerificationRun {
     }
     var request = new InspectionRequest(uuid, true, sentinels, sums, List.of(), null);
     var inspection = context.system().inspect(request, progress);
-    if (progress.isCancelled() && !inspection.passed()) {
-      // Ctrl-C ends the checker too, which then seems to have found damage.
-      throw new StorageFailure.Cancelled("the verification was stopped; verify again");
-    }
     findings.addAll(inspection.findings());
     if (inspection.recognisedNothing() && inspection.verdict() != Verdict.FAILED) {
       lostSinceEarlier(uuid).ifPresent(findings::add);
