@@ -117,7 +117,11 @@ public final class DirectoryPool extends ForwardingSystem {
   }
 
   private Optional<RemoteSystem> lookForServer() throws IOException {
-    var found = ServerClient.find(directory).map(server -> new RemoteSystem(name(), server, local));
+    var found =
+        ServerClient.find(directory)
+            .map(server ->
+                new RemoteSystem(
+                    name(), server, pool -> local.inspectionsThrough(pool, server::open)));
     remote = found;
     return found;
   }

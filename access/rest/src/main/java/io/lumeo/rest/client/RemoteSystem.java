@@ -6,7 +6,6 @@ import static io.lumeo.rest.client.ServerClient.encode;
 import io.lumeo.pools.PoolFailures;
 import io.lumeo.pools.PoolInspections;
 import io.lumeo.pools.PoolParts;
-import io.lumeo.pools.PoolSystem;
 import io.lumeo.rest.client.DriverBodies.Details;
 import io.lumeo.rest.client.DriverBodies.UnfinishedPlans;
 import io.lumeo.rest.client.DriverBodies.UsageRequest;
@@ -39,6 +38,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
@@ -49,8 +49,9 @@ import org.jspecify.annotations.Nullable;
 /// caller may be root and the server is not.
 ///
 /// @param name the caller's name for it; the server may have another
-/// @param local the same pool by its files, for its inspector and its locks
-record RemoteSystem(String name, ServerClient server, PoolSystem local) implements StorageSystem {
+record RemoteSystem(
+    String name, ServerClient server, Function<StorageSystem, PoolInspections> inspections)
+    implements StorageSystem {
   private static final String PLANS = SYSTEM + "/plans";
 
   /// How often a pool that changes between two pages is read again.
@@ -223,13 +224,13 @@ record RemoteSystem(String name, ServerClient server, PoolSystem local) implemen
         server.get(PLANS, UnfinishedPlans.class).unfinished().stream()
             .filter(half -> !PoolInspections.isLeftover(half))
             .map(half -> new UnfinishedPlan(named(half.plan()), half.begunAt(), half.stepsDone()));
-    return Stream.concat(begun, inspections().leftovers().stream()).toList();
+    return Stream.concat(begun, inspections.apply(this).leftovers().stream()).toList();
   }
 
   @Override
   public Outcome finish(UnfinishedPlan half, Progress progress) throws StorageFailure {
     return PoolInspections.isLeftover(half)
-        ? inspections().removeLeftover(half)
+        ? inspections.apply(this).removeLeftover(half)
         : run(half.plan(), "finish", progress);
   }
 
@@ -240,10 +241,6 @@ record RemoteSystem(String name, ServerClient server, PoolSystem local) implemen
 
   @Override
   public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
-    return inspections().inspect(request, progress);
-  }
-
-  private PoolInspections inspections() {
-    return local.inspectionsThrough(this, server::open);
+    return inspections.apply(this).inspect(request, progress);
   }
 }

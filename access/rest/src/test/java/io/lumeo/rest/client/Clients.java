@@ -20,7 +20,8 @@ public final class Clients {
   }
 
   public static StorageSystem remote(ServerClient client, PoolSystem here) {
-    return new RemoteSystem(here.name(), client, here);
+    return new RemoteSystem(
+        here.name(), client, pool -> here.inspectionsThrough(pool, client::open));
   }
 
   public static HealthView health(InetSocketAddress address) throws IOException {

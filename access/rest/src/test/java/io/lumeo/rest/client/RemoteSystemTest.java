@@ -108,8 +108,8 @@ class RemoteSystemTest {
             directory,
             InstantSource.system(),
             new Random(1));
-    return new RemoteSystem(
-        "pool", new ServerClient(server, Token.in(directory), STEP, limit, healthLimit), local);
+    var client = new ServerClient(server, Token.in(directory), STEP, limit, healthLimit);
+    return new RemoteSystem("pool", client, pool -> local.inspectionsThrough(pool, client::open));
   }
 
   private void serve(Script script) {
