@@ -229,7 +229,8 @@ class HostChangesApiTest {
     var question = api.ask("POST", HOST + "/volumes/home/rollback?dryRun=true", request);
     assertThat(String.valueOf(object(question.get("plan")).get("loss")))
         .contains("vg/home becomes what vg/home-monday is", "home-before-restore-");
-    assertThat(commands(question)).anyMatch(line -> line.matches(".* lvconvert .* --merge .*"));
+    assertThat(commands(question))
+        .anyMatch(line -> line.matches(".* lvrename .* lumeo-rollback-.* home"));
 
     assertThat(api.ask("POST", HOST + "/volumes/home/rollback", request).get("result"))
         .isIn("done", "delayed");

@@ -213,7 +213,8 @@ class KilledTasksIT {
           assertThat(reason(task)).contains("the server ended while this was under way: ");
         }
         assertThat(blow.isSo().test(host)).as(seen).isTrue();
-        assertThat(host.shape()).doesNotContainPattern("(?m)^lumeo-merge-|lumeo\\.verify");
+        assertThat(host.shape())
+            .doesNotContainPattern("(?m)^lumeo-(merge|rollback)-|lumeo\\.verify");
         expectNothingOpen();
       }
     }

@@ -34,7 +34,7 @@ record BootReferences(CommandCache cache) {
     for (var group : state.report().groups()) {
       var origins =
           group.volumes().stream()
-              .filter(copy -> !copy.hidden() && !copy.origin().isEmpty())
+              .filter(copy -> !copy.hidden() && !copy.isReplacement() && !copy.origin().isEmpty())
               .flatMap(copy ->
                   group.volume(copy.origin()).stream()
                       .filter(origin -> isTwinAtBoot(state, copy, origin)))

@@ -105,6 +105,17 @@ sealed interface Condition {
   /// The snapshot of that name has been merged, or will be when its origin is next free.
   record Merging(String group, String name) implements Condition {}
 
+  /// A volume can be rolled back to the snapshot: its store is intact, or its pool is writable.
+  record Restorable(String volume, String name) implements Condition {
+    private static boolean test(LvmReport report, VolumeRow snapshot) {
+      return snapshot.isClassicSnapshot()
+          ? snapshot.hasIntactStore()
+          : is(
+              report.volume(snapshot.poolUuid()),
+              pool -> !Set.of("metadata_read_only", "failed").contains(pool.healthStatus()));
+    }
+  }
+
   record HasDevice(String group, String path) implements Condition {}
 
   /// A physical volume has more than so many bytes.
@@ -159,6 +170,7 @@ sealed interface Condition {
       case NotInUse c -> is(lvm.volume(c.volume()), v -> !v.open().isYes());
       case Merging c ->
           is(lvm.group(c.group()), g -> g.volume(c.name()).map(VolumeRow::hidden).orElse(true));
+      case Restorable c -> is(lvm.volume(c.volume()), v -> Restorable.test(lvm, v));
       case HasDevice c ->
           is(lvm.group(c.group()), g -> is(g.device(c.path()), device -> !device.missing()));
       case DeviceLarger c ->
@@ -197,6 +209,7 @@ sealed interface Condition {
       case ReadOnly c -> "nobody can write to %s".formatted(c.name());
       case NotInUse c -> "%s is not in use".formatted(c.name());
       case Merging c -> "%s is merged, or hidden until it can be".formatted(c.name());
+      case Restorable c -> "the storage of %s is healthy".formatted(c.name());
       case HasDevice c -> "%s is in the group".formatted(c.path());
       case DeviceLarger c -> "the group uses more of %s".formatted(c.path());
       case Discards c -> "%s treats discards as %s".formatted(c.name(), c.mode());

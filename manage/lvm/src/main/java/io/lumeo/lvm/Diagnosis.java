@@ -142,7 +142,11 @@ final class Diagnosis {
           "the merge %s %s has failed; look at the kernel's log before anything is written"
               .formatted(volume.isClassicSnapshot() ? "of" : "into", name));
     }
-    if (status instanceof TargetStatus.InvalidSnapshot || volume.snapshotInvalid()) {
+    if (status instanceof TargetStatus.InvalidSnapshot
+        || (status instanceof TargetStatus.Snapshot store
+            && store.usedBytes() > store.storeBytes()
+            && volume.isClassicSnapshot())
+        || volume.snapshotInvalid()) {
       return new Health(
           State.INVALID,
           ("snapshot %s has overflowed and its content is lost; %s, and"

@@ -141,7 +141,7 @@ record EncryptionPlans(PlanContext context, PlanBuilder builder) {
   /// host, so the tag of any copy of the same volume is used.
   static String keyFileOf(PlanContext context, VolumeRow snapshot)
       throws StorageFailure.Unsupported {
-    var origin = OwnTags.originIn(snapshot.tags()).orElse(snapshot.originUuid());
+    var origin = snapshot.originUuid();
     return OwnTags.keyFileIn(snapshot.tags())
         .or(() ->
             context.group().volumes().stream()

@@ -356,25 +356,52 @@ final class Guards {
   }
 
   static void isSnapshotOf(VolumeRow snapshot, VolumeRow volume) throws Refused {
-    boolean byLvm = snapshot.origin().equals(volume.name());
-    boolean byTag = OwnTags.originIn(snapshot.tags()).filter(volume.uuid()::equals).isPresent();
-    if (!(snapshot.isClassicSnapshot() || snapshot.isThin()) || !(byLvm || byTag)) {
+    boolean sharesStorage =
+        snapshot.isClassicSnapshot()
+            ? snapshot.origin().equals(volume.name())
+            : snapshot.isThin() && snapshot.poolUuid().equals(volume.poolUuid());
+    if (!sharesStorage
+        || !snapshot.originUuid().equals(volume.uuid())
+        || OwnTags.isArriving(snapshot.tags())) {
       throw new Refused(
           "%s is not known to be a snapshot of %s; make a clone of it instead"
               .formatted(snapshot.fullName(), volume.fullName()));
     }
   }
 
-  /// LVM merges a thin snapshot only into the volume that it still knows as its origin.
-  static void lvmKnowsOrigin(VolumeRow snapshot, VolumeRow volume) throws Refused {
-    if (!snapshot.origin().equals(volume.name())) {
+  /// LVM merges a damaged classic snapshot without complaint, which destroys the origin.
+  static void storeIsIntact(VolumeRow snapshot) throws Refused {
+    snapshotIsValid(snapshot);
+    if (!snapshot.isClassicSnapshot() || snapshot.hasIntactStore()) {
+      return;
+    }
+    throw new Refused(
+        snapshot.active()
+            ? "the store of %s is full or truncated, and merging it could destroy its origin; copy the readable files out of it instead"
+                .formatted(snapshot.fullName())
+            : "%s is inactive, so its store cannot be checked; activate its origin first"
+                .formatted(snapshot.fullName()));
+  }
+
+  /// `lvremove` also removes the thin volumes that read through a volume.
+  static void isNoExternalOrigin(VolumeRow volume) throws Refused {
+    if (volume.role().contains("extthinorigin")) {
       throw new Refused(
-          "LVM has forgotten that %s is a snapshot of %s, as it does after a merge of its sibling, and cannot merge it; make a clone of it and use that instead"
-              .formatted(snapshot.fullName(), volume.fullName()));
+          "%s is the external origin of other volumes, which would be removed with it; remove them first"
+              .formatted(volume.fullName()));
     }
   }
 
   // --- thin pools
+
+  /// LVM records the deletion of a thin volume even if the pool rejects it. Their transaction ids
+  /// then differ, and no volume of the pool can be activated.
+  static void poolAllowsDeletionOf(PlanContext context, VolumeRow volume) throws Refused {
+    var pool = context.group().volume(volume.pool());
+    if (pool.isPresent()) {
+      poolIsHealthy(context.host(), pool.get());
+    }
+  }
 
   static void poolIsHealthy(HostState host, VolumeRow pool) throws Refused {
     poolTakesMetadata(host, pool);

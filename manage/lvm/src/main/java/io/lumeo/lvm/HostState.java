@@ -39,6 +39,15 @@ record HostState(
                 || isUsedExternally(pool));
   }
 
+  /// Whether LVM and the kernel disagree about the transaction id of the pool with this uuid.
+  boolean hasTransactionMismatch(String pool) {
+    return status.get(pool) instanceof TargetStatus.ThinPool running
+        && report
+            .volume(pool)
+            .filter(row -> !row.hasTransaction(running.transactionId()))
+            .isPresent();
+  }
+
   /// Whether another program, such as containerd or Docker, makes the thin devices of an active
   /// pool. LVM then only provides the space and keeps its own transaction id at 0. A `vgcfgrestore`
   /// can bring back that 0 too, but not the pool's device as it was before LVM's first thin volume.

@@ -176,7 +176,7 @@ record InventoryMapping(HostState state) {
         kind == Volume.Kind.CLASSIC_SNAPSHOT ? volume.originBytes() : volume.sizeBytes(),
         volume.path(),
         kind == Volume.Kind.THICK ? null : UsageMapping.data(stored, status),
-        origin(volume),
+        volume.originUuid().isEmpty() ? null : volume.originUuid(),
         volume.createdAt(),
         new TreeSet<>(volume.tags()),
         volume.active(),
@@ -224,15 +224,6 @@ record InventoryMapping(HostState state) {
         || layout.equals("striped")
         || layout.equals("mirror")
         || layout.startsWith("raid");
-  }
-
-  /// The origin's uuid. For a copy it is the volume on the source system, whatever it shares blocks
-  /// with here.
-  private static @Nullable String origin(VolumeRow volume) {
-    if (!volume.originUuid().isEmpty() && OwnTags.copiedIn(volume.tags()).isEmpty()) {
-      return volume.originUuid();
-    }
-    return OwnTags.originIn(volume.tags()).orElse(null);
   }
 
   private static @Nullable FileSystem fileSystem(Content content) {
@@ -283,7 +274,7 @@ record InventoryMapping(HostState state) {
       }
       case THIN_SNAPSHOT -> {
         can.addAll(List.of(Capability.THIN_SNAPSHOT, Capability.CLONE));
-        if (usable && !volume.originUuid().isEmpty()) {
+        if (usable && !volume.originUuid().isEmpty() && OwnTags.copiedIn(volume.tags()).isEmpty()) {
           can.add(Capability.ROLL_BACK);
         }
       }

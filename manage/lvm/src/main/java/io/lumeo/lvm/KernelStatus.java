@@ -30,28 +30,33 @@ record KernelStatus(HostCommands host) {
     var statuses = StatusParser.parse(host.expectSuccess(COMMAND));
     boolean isAsReported =
         active.stream().allMatch(any -> any.keySet().stream().anyMatch(statuses::containsKey));
-    return byVolume(isAsReported ? names : DeviceMapperUuid.list(host, NAMES), statuses);
+    return byVolume(
+        isAsReported ? names : DeviceMapperUuid.list(host, NAMES),
+        statuses,
+        report.reassignedUuids());
   }
 
   private static Map<String, DeviceMapperUuid> namesOf(VolumeRow volume) {
     var name = volume.deviceName();
     return Map.of(
         name,
-        new DeviceMapperUuid(volume.uuid(), ""),
+        new DeviceMapperUuid(volume.lvmUuid(), ""),
         name + "-tpool",
-        new DeviceMapperUuid(volume.uuid(), "tpool"),
+        new DeviceMapperUuid(volume.lvmUuid(), "tpool"),
         name + "-real",
-        new DeviceMapperUuid(volume.uuid(), "real"));
+        new DeviceMapperUuid(volume.lvmUuid(), "real"));
   }
 
   private static Map<String, TargetStatus> byVolume(
-      Map<String, DeviceMapperUuid> names, Map<String, TargetStatus> statuses) {
+      Map<String, DeviceMapperUuid> names,
+      Map<String, TargetStatus> statuses,
+      Map<String, String> reassigned) {
     var byVolume = new HashMap<String, TargetStatus>();
     names.forEach((name, uuid) -> {
       var status = statuses.get(name);
       if (status != null && tells(uuid.layer(), status)) {
         byVolume.put(
-            uuid.volume(),
+            reassigned.getOrDefault(uuid.volume(), uuid.volume()),
             status instanceof TargetStatus.ThinPool pool && uuid.layer().equals("tpool")
                 ? pool.asLayered()
                 : status);

@@ -1,6 +1,8 @@
 package io.lumeo.lvm;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -83,5 +85,14 @@ record LvmReport(List<Group> groups, List<DeviceRow> freeDevices, List<String> m
   /// The physical volumes of all groups.
   Stream<DeviceRow> devices() {
     return groups.stream().flatMap(group -> group.devices().stream());
+  }
+
+  /// The uuids that differ from LVM's, by LVM's UUID: see [VolumeIdentities].
+  Map<String, String> reassignedUuids() {
+    var uuids = new HashMap<String, String>();
+    volumes()
+        .filter(volume -> !volume.uuid().equals(volume.lvmUuid()))
+        .forEach(volume -> uuids.put(volume.lvmUuid(), volume.uuid()));
+    return uuids;
   }
 }

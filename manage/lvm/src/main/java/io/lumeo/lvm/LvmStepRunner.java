@@ -49,6 +49,9 @@ final class LvmStepRunner implements StepRunner<Step> {
   /// Whether no step has run since then.
   private boolean newest = true;
 
+  /// Whether a command reported an error although its postcondition holds.
+  private boolean sawError;
+
   /// @param before the host as it was found; the group's lock is held since before that
   LvmStepRunner(Commands commands, LvmReader reader, Draft<Step> draft, HostState before) {
     this.commands = commands;
@@ -251,6 +254,7 @@ final class LvmStepRunner implements StepRunner<Step> {
     if (!saysYes && (!isSo || step.done() instanceof Condition.Made)) {
       throw new StepFailed(failure(step, result));
     }
+    sawError |= !saysYes;
     if (!isSo) {
       throw new StepFailed(
           new CommandFailed(
@@ -301,6 +305,61 @@ final class LvmStepRunner implements StepRunner<Step> {
       var device = origin.get().deviceMapperPath().replace("/dev/mapper/", "") + "-real";
       new HostCommands(commands).run(Command.of("dmsetup", "remove", device));
     }
+  }
+
+  @Override
+  public Optional<String> damage() throws StorageFailure {
+    for (var step : draft.steps()) {
+      if (step.done() instanceof Condition.Merging merge && hasFailed(merge)) {
+        return Optional.of(
+            "the merge of %s has failed, and its origin may be unreadable; keep all its snapshots, read the kernel's log and run: lumeo doctor"
+                .formatted(merge.name()));
+      }
+    }
+    return draft.steps().stream().anyMatch(step -> step.isDestructive() && !step.harmless())
+        ? rejectedTransaction()
+        : Optional.empty();
+  }
+
+  /// LVM hides the snapshot whether its merge waits or has failed.
+  private boolean hasFailed(Condition.Merging merge) {
+    var uuid = Planner.target(draft.plan().change());
+    var origin = now.report().volume(uuid).orElse(null);
+    boolean wasActive = before.report().volume(uuid).filter(VolumeRow::active).isPresent();
+    if (origin == null || origin.mergeFailed() || (wasActive && !origin.active())) {
+      return true;
+    }
+    return now.report()
+        .volume(merge.group(), merge.name())
+        .filter(snapshot ->
+            snapshot.mergeFailed()
+                || snapshot.snapshotInvalid()
+                || (sawError && !origin.open().isYes()))
+        .isPresent();
+  }
+
+  /// LVM's report shows a thin volume as removed even if its pool has rejected the deletion.
+  private Optional<String> rejectedTransaction() throws StorageFailure {
+    var pools =
+        draft.volumes().stream()
+            .flatMap(uuid -> before.report().volume(uuid).stream())
+            .map(VolumeRow::poolUuid)
+            .distinct()
+            .toList();
+    for (var pool : pools) {
+      // The kernel status in `now` is from before the plan, so a mismatch there only means a
+      // change.
+      if (!before.hasTransactionMismatch(pool)
+          && now.hasTransactionMismatch(pool)
+          && reader.readOutline().hasTransactionMismatch(pool)) {
+        return now.report()
+            .volume(pool)
+            .map(row ->
+                "%s has rejected a change that LVM has recorded, so their transaction ids differ; keep its volumes active and run: lumeo doctor"
+                    .formatted(row.fullName()));
+      }
+    }
+    return Optional.empty();
   }
 
   @Override

@@ -172,6 +172,15 @@ public final class LvmSystem implements StorageSystem {
     return reader.usage(state);
   }
 
+  /// [VolumeDevices#read], with the uuids that the last inventory gave to rolled-back volumes.
+  public Map<String, String> volumeDevices(Commands through) throws StorageFailure {
+    var state = known;
+    var reassigned = state == null ? Map.<String, String>of() : state.report().reassignedUuids();
+    var devices = new HashMap<>(VolumeDevices.read(through));
+    devices.replaceAll((_, uuid) -> reassigned.getOrDefault(uuid, uuid));
+    return devices;
+  }
+
   @Override
   public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
     return new SnapshotSpaceReader(host, metadataSnapshots).read(reader.readOutline(), pool);

@@ -2,7 +2,6 @@ package io.lumeo.lvm;
 
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Draft;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
@@ -108,7 +107,7 @@ record MaintenancePlans(PlanContext context, PlanBuilder builder) {
     if (!volume.skipsActivation()) {
       return builder.alreadySo("%s is not skipped".formatted(name));
     }
-    if (!volume.origin().isEmpty() || OwnTags.originIn(volume.tags()).isPresent()) {
+    if (!volume.originUuid().isEmpty()) {
       builder.note(
           "it began as a copy: unless its file system has a UUID of its own, it may be mounted in its origin's place at boot");
     }

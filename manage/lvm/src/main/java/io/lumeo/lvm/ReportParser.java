@@ -202,6 +202,6 @@ final class ReportParser {
       var uuid = row.text("lv_uuid");
       byUuid.putIfAbsent(uuid, new VolumeRow(row, bySegment.getOrDefault(uuid, List.of())));
     }
-    return List.copyOf(byUuid.values());
+    return VolumeIdentities.assign(List.copyOf(byUuid.values()));
   }
 }

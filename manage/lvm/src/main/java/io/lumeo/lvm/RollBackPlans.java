@@ -5,15 +5,21 @@ import io.lumeo.storage.Draft;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Plans the rollback of a volume to a snapshot, by LVM's merge.
+/// Plans the rollback of a volume to a snapshot.
 ///
-/// A merge consumes the snapshot. To keep it, it is renamed, a snapshot of it takes its name and
-/// tags, and the renamed one is merged.
+/// LVM's merge consumes the snapshot, and for thin volumes it works only once: afterwards LVM has
+/// forgotten the origin of all other snapshots. So a thin volume is replaced by a new snapshot of
+/// the snapshot, which takes over its name, tags and [identity][VolumeIdentities]. A merge is used
+/// where it is possible and does more: it needs no free space, and can wait for a volume that is in
+/// use.
 record RollBackPlans(PlanContext context, PlanBuilder builder) {
   private static final String MERGING_NAME = "lumeo-merge-";
+  private static final String REPLACEMENT_NAME = "lumeo-rollback-";
 
   Draft<Step> rollBack(RollBack change) throws StorageFailure {
     var volume = context.volume(change.volume());
@@ -24,8 +30,13 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
     Guards.settled(snapshot);
     OwnTags.checkNotInTrash(volume.tags());
     Guards.isSnapshotOf(snapshot, volume);
-    Guards.lvmKnowsOrigin(snapshot, volume);
-    Guards.snapshotIsValid(snapshot);
+    if (volume.isThinSnapshot() && volume.readOnly()) {
+      throw new Refused(
+          "%s is a read-only snapshot, and its content must not change; make a clone of it instead"
+              .formatted(volume.fullName()));
+    }
+    Guards.storeIsIntact(snapshot);
+    Guards.poolAllowsDeletionOf(context, volume);
     Guards.notInUse(snapshot);
     if (!change.keepSnapshot()) {
       OwnTags.checkNotHeld(snapshot.fullName(), snapshot.tags());
@@ -34,12 +45,42 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
     if (change.safetySnapshot() != null) {
       safety(volume, snapshot, change.safetySnapshot());
     }
-    var merging = snapshot.name();
-    if (change.keepSnapshot()) {
-      merging = keep(volume, snapshot);
+    if (snapshot.isThin()) {
+      checkNoDependents(volume);
+      recordOrigins(volume, change);
     }
-    merge(volume, snapshot, merging);
-    return builder.build();
+    if (isMerged(volume, snapshot, change)) {
+      checkNoDependents(snapshot);
+      merge(volume, snapshot, change.keepSnapshot() ? keep(snapshot) : snapshot.name());
+    } else {
+      replace(volume, snapshot);
+      if (!change.keepSnapshot()) {
+        checkNoDependents(snapshot);
+        builder.step(TrashPlans.removing(snapshot));
+      }
+    }
+    return builder.expect("%s is what %s is now", volume.fullName(), snapshot.fullName()).build();
+  }
+
+  private static boolean isMerged(VolumeRow volume, VolumeRow snapshot, RollBack change) {
+    return snapshot.origin().equals(volume.name())
+        && (!snapshot.isThin() || !change.keepSnapshot() || volume.open().isYes());
+  }
+
+  private void checkNoDependents(VolumeRow removed) throws Refused {
+    Guards.hasNoClassicSnapshots(context, removed);
+    Guards.isNoExternalOrigin(removed);
+  }
+
+  /// Tags the snapshots that other programs took, before LVM forgets their origin.
+  private void recordOrigins(VolumeRow volume, RollBack change) {
+    var tag = new TreeSet<>(List.of(OwnTags.origin(volume.uuid())));
+    for (var other : context.group().volumes()) {
+      boolean stays = change.keepSnapshot() || !other.uuid().equals(change.snapshot());
+      if (stays && other.originUuid().equals(volume.uuid()) && !other.tags().containsAll(tag)) {
+        builder.step(VolumePlans.tagging(other, other.name(), tag, new TreeSet<>()));
+      }
+    }
   }
 
   private void safety(VolumeRow volume, VolumeRow snapshot, String name) throws StorageFailure {
@@ -48,7 +89,7 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
       Guards.poolAdmitsSnapshotOf(context, volume);
       builder.step(
           SnapshotPlans.thinSnapshot(
-              context, volume.name(), volume.uuid(), name, false, false, List.of()));
+              context, volume.name(), volume.uuid(), name, false, true, List.of()));
     } else {
       // What the merge overwrites is what the merging snapshot holds, so as much room is enough.
       long extents = context.extents(snapshot.sizeBytes());
@@ -59,7 +100,8 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
     builder.expect("%s keeps what %s holds now", context.in(name), volume.fullName());
   }
 
-  private String keep(VolumeRow volume, VolumeRow snapshot) throws StorageFailure {
+  /// Renames the snapshot for the merge, and puts a snapshot of it in its place.
+  private String keep(VolumeRow snapshot) throws StorageFailure {
     if (!snapshot.isThin()) {
       throw new Refused(
           "a classic snapshot such as %s is used up by the merge and LVM cannot copy it first; roll back without keeping it, or copy it yourself"
@@ -67,11 +109,7 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
     }
     var merging = MERGING_NAME + context.id().brief();
     Guards.snapshotNameIsFree(context, merging);
-    var tags = new TreeSet<>(OwnTags.without(snapshot.tags()));
-    var createdAt = snapshot.createdAt();
-    if (createdAt != null) {
-      tags.add(OwnTags.created(createdAt));
-    }
+    Guards.poolAdmitsSnapshotOf(context, snapshot);
     builder
         .step(
             Step.on(
@@ -80,37 +118,108 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
                     LvmCommand.of("lvrename", context.groupName(), snapshot.name(), merging),
                     new Condition.Named(snapshot.uuid(), merging))
                 .undoneBy(LvmCommand.of("lvrename", context.groupName(), merging, snapshot.name())))
-        .step(
-            SnapshotPlans.thinSnapshot(
-                context,
-                merging,
-                volume.uuid(),
-                snapshot.name(),
-                snapshot.active(),
-                snapshot.readOnly(),
-                tags))
+        .step(replacement(snapshot, merging, snapshot.name(), snapshot.active()))
         .expect("%s is kept, as a snapshot of itself", snapshot.fullName());
     return merging;
   }
 
   private void merge(VolumeRow volume, VolumeRow snapshot, String merging) {
-    builder
-        .step(
-            Step.of(
-                    "merge %s into %s".formatted(context.in(merging), volume.fullName()),
-                    LvmCommand.of("lvconvert", "--merge", "-i", "1", context.in(merging)),
-                    new Condition.Merging(context.groupUuid(), merging))
-                .requiring(
-                    new Condition.Named(snapshot.uuid(), merging),
-                    new Condition.NotInUse(snapshot.uuid(), context.in(merging)))
-                .within(Step.LONG))
-        .expect("%s is what %s is now", volume.fullName(), snapshot.fullName());
+    builder.step(
+        Step.of(
+                "merge %s into %s".formatted(context.in(merging), volume.fullName()),
+                LvmCommand.of("lvconvert", "--merge", "-i", "1", context.in(merging)),
+                new Condition.Merging(context.groupUuid(), merging))
+            .requiring(
+                new Condition.Named(snapshot.uuid(), merging),
+                new Condition.NotInUse(snapshot.uuid(), context.in(merging)),
+                new Condition.Restorable(snapshot.uuid(), context.in(merging)))
+            .within(Step.LONG));
     if (volume.open().isYes()) {
       builder.note(
           "%s is in use, so nothing changes in it yet: %s",
           volume.fullName(), completion(volume.fullName()));
     }
     builder.note("a merge cannot be stopped or taken back; other snapshots of the volume stay");
+  }
+
+  /// The removal of the old volume is the commit point. Until then the replacement is inactive, so
+  /// that undoing the plan loses no write.
+  private void replace(VolumeRow volume, VolumeRow snapshot) throws StorageFailure {
+    var name = volume.fullName();
+    var temporary = REPLACEMENT_NAME + context.id().brief();
+    Guards.notInUse(volume);
+    Guards.poolAdmitsSnapshotOf(context, snapshot);
+    Guards.snapshotNameIsFree(context, temporary);
+    var named = new Condition.Named(volume.uuid(), volume.name());
+    var replaced = new Condition.Named(volume.uuid(), temporary);
+    builder
+        .step(
+            replacement(volume, snapshot.name(), temporary, false)
+                .requiring(new Condition.Named(snapshot.uuid(), snapshot.name())))
+        .step(
+            Step.of(
+                    "discard the current content of %s".formatted(name),
+                    LvmCommand.of("lvremove", "-y", name),
+                    replaced)
+                .requiring(
+                    named,
+                    context.made(temporary, Condition.Kind.THIN),
+                    new Condition.NotInUse(volume.uuid(), name),
+                    new Condition.Restorable(snapshot.uuid(), snapshot.fullName()))
+                .within(Step.LONG))
+        .step(
+            Step.of(
+                    "rename %s to %s".formatted(context.in(temporary), volume.name()),
+                    LvmCommand.of("lvrename", context.groupName(), temporary, volume.name()),
+                    named)
+                .requiring(replaced))
+        .note(
+            "%s gets a new LV UUID, and LVM's defaults for read-ahead, device number and autoactivation",
+            name);
+    if (!volume.skipsActivation()) {
+      builder.step(
+          Step.on(
+              volume,
+              "stop skipping " + name,
+              LvmCommand.of("lvchange", "-kn", name),
+              new Condition.Repeated()));
+    }
+    if (volume.active()) {
+      builder.step(VolumePlans.activation(volume, volume.name()));
+    }
+  }
+
+  /// The step that creates a snapshot of `source` with the tags and permission of `predecessor`.
+  private Step replacement(VolumeRow predecessor, String source, String name, boolean active) {
+    var arguments = new ArrayList<>(List.of("-s"));
+    arguments.addAll(SnapshotPlans.skippedAtBoot(active));
+    if (predecessor.readOnly()) {
+      arguments.add("-pr");
+    }
+    arguments.addAll(List.of("-n", name));
+    arguments.addAll(
+        VolumePlans.tagOptions(inheritedTags(predecessor), List.of(), context.in(source)));
+    return VolumePlans.creation(
+        context,
+        "take the thin snapshot %s".formatted(context.in(name)),
+        name,
+        Condition.Kind.THIN,
+        arguments);
+  }
+
+  private SortedSet<String> inheritedTags(VolumeRow predecessor) {
+    var tags = new TreeSet<>(predecessor.tags());
+    tags.removeIf(tag -> OwnTags.runIn(List.of(tag)).isPresent());
+    tags.add(OwnTags.run(context.id()));
+    tags.add(OwnTags.identity(predecessor.uuid()));
+    if (!predecessor.originUuid().isEmpty()) {
+      tags.add(OwnTags.origin(predecessor.originUuid()));
+    }
+    var createdAt = predecessor.createdAt();
+    if (createdAt != null) {
+      tags.add(OwnTags.created(createdAt));
+    }
+    return tags;
   }
 
   /// How to complete a deferred merge.

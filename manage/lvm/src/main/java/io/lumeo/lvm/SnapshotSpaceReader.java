@@ -112,7 +112,7 @@ record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataSnapshot
     return bytes;
   }
 
-  /// Whether it is a snapshot whose origin LVM still knows.
+  /// Whether it is a snapshot whose origin is known.
   private static boolean hasKnownOrigin(VolumeRow volume) {
     return volume.isThinSnapshot() && !volume.originUuid().isEmpty();
   }

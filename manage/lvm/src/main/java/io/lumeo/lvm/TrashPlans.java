@@ -106,6 +106,7 @@ record TrashPlans(PlanContext context, PlanBuilder builder) {
   Draft<Step> purge(Purge change) throws StorageFailure {
     var volume = removable(change.volume());
     checkExpired(volume);
+    Guards.poolAllowsDeletionOf(context, volume);
     return removal(volume);
   }
 
@@ -113,6 +114,7 @@ record TrashPlans(PlanContext context, PlanBuilder builder) {
     var volume = removable(change.volume());
     change.check(volume.fullName(), volume.tags());
     wasNotRenamed(volume);
+    Guards.poolAllowsDeletionOf(context, volume);
     return removal(volume);
   }
 
@@ -134,30 +136,34 @@ record TrashPlans(PlanContext context, PlanBuilder builder) {
     Guards.settled(volume);
     Guards.notInUse(volume);
     Guards.hasNoClassicSnapshots(context, volume);
+    Guards.isNoExternalOrigin(volume);
     return volume;
   }
 
   /// Removes a volume that has passed the guards.
   Draft<Step> removal(VolumeRow volume) {
-    var tags = new TreeSet<>(volume.tags());
     return builder
         .touching(volume)
         .backUp()
-        .step(
-            Step.of(
-                    "remove %s for good".formatted(volume.fullName()),
-                    LvmCommand.of("lvremove", "-y", volume.fullName()),
-                    new Condition.Gone(volume.uuid(), volume.fullName()))
-                .requiring(
-                    new Condition.Named(volume.uuid(), volume.name()),
-                    new Condition.TaggedOnly(volume.uuid(), volume.fullName(), tags),
-                    new Condition.NotInUse(volume.uuid(), volume.fullName())))
+        .step(removing(volume))
         .expect("%s is gone, and %s of it", volume.fullName(), Words.bytes(volume.sizeBytes()))
         .note(
             volume.isThin()
                 ? "nothing brings a thin volume back"
                 : "a backup of the group's metadata brings it back until its space is used again, if LVM does not discard what it removes (issue_discards in lvm.conf)")
         .build();
+  }
+
+  static Step removing(VolumeRow volume) {
+    return Step.of(
+            "remove %s for good".formatted(volume.fullName()),
+            LvmCommand.of("lvremove", "-y", volume.fullName()),
+            new Condition.Gone(volume.uuid(), volume.fullName()))
+        .requiring(
+            new Condition.Named(volume.uuid(), volume.name()),
+            new Condition.TaggedOnly(
+                volume.uuid(), volume.fullName(), new TreeSet<>(volume.tags())),
+            new Condition.NotInUse(volume.uuid(), volume.fullName()));
   }
 
   /// Leftover inspection clones and incomplete copies may be purged at once.

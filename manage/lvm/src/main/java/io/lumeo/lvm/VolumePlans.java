@@ -99,7 +99,7 @@ record VolumePlans(PlanContext context, PlanBuilder builder) {
     var volume = context.volume(change.volume());
     Guards.visible(volume);
     builder.touching(volume);
-    if (change.active() && volume.active() && Guards.hasMerge(volume)) {
+    if (change.active() && Guards.hasMerge(volume)) {
       return completeMerge(volume);
     }
     if (volume.active() == change.active()) {
@@ -107,7 +107,7 @@ record VolumePlans(PlanContext context, PlanBuilder builder) {
           "%s is %s already".formatted(volume.fullName(), change.active() ? "active" : "inactive"));
     }
     if (Guards.hasMerge(volume)) {
-      builder.backUp(); // which begins with its activation
+      builder.backUp(); // deactivation can complete the merge
     }
     return change.active()
         ? builder.step(activation(volume, volume.name())).build()
@@ -124,10 +124,18 @@ record VolumePlans(PlanContext context, PlanBuilder builder) {
                 new Refused(
                     "a merge into %s is going on; wait until it has ended"
                         .formatted(volume.fullName())));
+    Guards.poolAllowsDeletionOf(context, volume);
+    if (!snapshot.mergeFailed()) {
+      Guards.snapshotIsValid(snapshot);
+    }
     builder.backUp().expect("%s is what %s was", volume.fullName(), snapshot.fullName());
-    return snapshot.isThin()
-        ? builder.step(thinMerge(volume, snapshot)).build()
-        : builder.step(beginMerge(volume)).step(awaitMerge(volume, snapshot)).build();
+    if (volume.active()) {
+      builder.step(snapshot.isThin() ? thinMerge(volume, snapshot) : beginMerge(volume));
+    } else {
+      // Activation starts the merge, which deactivation does not undo.
+      builder.step(activation(volume, volume.name()).undoneBy(List.of()));
+    }
+    return snapshot.isThin() ? builder.build() : builder.step(awaitMerge(volume, snapshot)).build();
   }
 
   private static Step thinMerge(VolumeRow volume, VolumeRow snapshot) {

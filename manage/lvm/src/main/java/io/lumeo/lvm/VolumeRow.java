@@ -13,13 +13,24 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param row the fields of the volume
 /// @param segments its segments by start, empty when LVM reported none
-record VolumeRow(Row row, List<SegmentRow> segments) {
+/// @param uuid its identity for Lumeo: see [VolumeIdentities]
+record VolumeRow(Row row, List<SegmentRow> segments, String uuid) {
   VolumeRow {
     segments = List.copyOf(segments);
   }
 
-  String uuid() {
+  VolumeRow(Row row, List<SegmentRow> segments) {
+    this(row, segments, row.text("lv_uuid"));
+  }
+
+  /// The UUID that LVM and the device mapper know.
+  String lvmUuid() {
     return row.text("lv_uuid");
+  }
+
+  /// Whether a rollback created it in place of another logical volume.
+  boolean isReplacement() {
+    return OwnTags.identityIn(row.list("lv_tags")).isPresent();
   }
 
   /// The name without the brackets that LVM puts round a hidden one.
@@ -95,8 +106,11 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
     return isCached() ? "" : bare(row.text("origin"));
   }
 
+  /// The uuid of the volume that it is a snapshot or clone of, or empty. The tag takes precedence,
+  /// because a rollback clears or changes LVM's record. For a copy it is the volume on the source.
   String originUuid() {
-    return isCached() ? "" : row.text("origin_uuid");
+    return OwnTags.originIn(row.list("lv_tags"))
+        .orElseGet(() -> isCached() || isReplacement() ? "" : row.text("origin_uuid"));
   }
 
   /// Whether dm-cache or dm-writecache lies in front of it: lvmcache(7).
@@ -171,9 +185,17 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
     return row.flag("lv_merge_failed").isYes();
   }
 
-  /// Whether it is a classic snapshot that has overflowed: its content is lost.
+  /// Whether it is a classic snapshot whose content is lost: its store overflowed or was truncated.
   boolean snapshotInvalid() {
-    return row.flag("lv_snapshot_invalid").isYes() || attributes().isInvalid();
+    return row.flag("lv_snapshot_invalid").isYes()
+        || attributes().isInvalid()
+        || (dataPercent().orElse(0) > 100 && isClassicSnapshot());
+  }
+
+  /// Whether the kernel confirms that a classic snapshot fits into its store. LVM reports no usage
+  /// while it is inactive, and rounds a small excess to 100 %.
+  boolean hasIntactStore() {
+    return !snapshotInvalid() && dataPercent().orElse(100) < 100;
   }
 
   TriState checkNeeded() {
@@ -248,10 +270,8 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
     if (!isThin() || tags.contains(OwnTags.CLONE)) {
       return false;
     }
-    if (OwnTags.originIn(tags).isPresent()) {
-      return true;
-    }
-    boolean hasOrigin = role().contains("thinsnapshot") || !originUuid().isEmpty();
+    boolean hasOrigin =
+        !originUuid().isEmpty() || (role().contains("thinsnapshot") && !isReplacement());
     boolean isAtRest = readOnly() || (skipsActivation() && !open().isYes());
     return hasOrigin && (tags.contains(OwnTags.MANAGED) || isAtRest || Diagnosis.isMerging(this));
   }

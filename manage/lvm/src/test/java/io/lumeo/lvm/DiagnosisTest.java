@@ -161,7 +161,7 @@ class DiagnosisTest {
     assertThat(inventory.volumes().getFirst())
         .returns(Volume.Kind.THIN_SNAPSHOT, Volume::kind)
         .returns("abc", Volume::origin)
-        .returns(false, volume -> volume.can(Capability.ROLL_BACK))
+        .returns(true, volume -> volume.can(Capability.ROLL_BACK))
         .returns(true, volume -> volume.can(Capability.TRASH));
   }
 

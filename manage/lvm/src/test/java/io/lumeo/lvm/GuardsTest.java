@@ -410,12 +410,12 @@ class GuardsTest {
           return new Change.RollBack(a.uuid, h.classic("s", "b", 3).uuid, false, null);
         });
     guard(
-        "aSnapshotThatLvmHasForgottenIsNotMerged",
-        Refused.class,
-        "LVM has forgotten",
+        "aVolumeInUseIsNotReplaced",
+        Busy.class,
+        "vg/a is in use",
         h -> {
           h.pool("p", 100);
-          var a = h.thin("a", "p", 10);
+          var a = h.thin("a", "p", 10).with("ext4", "/a");
           var s = h.thin("s", "p", 10).tagged(OwnTags.origin(a.uuid));
           return new Change.RollBack(a.uuid, s.uuid, false, null);
         });

@@ -53,7 +53,7 @@ class HostsInTheFieldTest {
     "read-only open, a, THIN_SNAPSHOT",
     "read-only skipped, lumeo.clone, THIN",
     "open, lumeo.managed, THIN_SNAPSHOT",
-    "open, lumeo.origin=gone, THIN_SNAPSHOT"
+    "open, lumeo.origin=Volume-0000-0000-0000-0000-0000-000002, THIN"
   })
   void whatHasAnOriginIsASnapshotByItsUse(String state, String tag, Volume.Kind kind)
       throws StorageFailure {
@@ -73,11 +73,13 @@ class HostsInTheFieldTest {
     var home = host.thin("home", "pool", 10);
     var old = host.thin("kept", "pool", 10).of("home");
     old.skip = false;
+    home.open = true;
 
     apply(new Change.CreateSnapshot(home.uuid, "snap", null, true, false, NONE));
     apply(new Change.CreateClone(home.uuid, "clone", true, NONE));
     apply(new Change.BeginCopy(pool.uuid, "copy", EXTENT, null, "s", "o", Instant.EPOCH, NONE));
-    apply(new Change.RollBack(home.uuid, old.uuid, true, null));
+    system.apply(
+        system.plan(new Change.RollBack(home.uuid, old.uuid, true, null)), Progress.none());
 
     assertThat(List.of("snap", "clone", "copy", "kept"))
         .allMatch(name -> host.named(name).skip && host.named(name).active);

@@ -31,6 +31,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// What each change is planned as, to the letter, and that doing so makes the host what it was to
 /// be.
@@ -463,7 +465,7 @@ class PlansTest {
   }
 
   @Test
-  void aMergeThatIsKeptAndSafeIsFourSteps() throws StorageFailure {
+  void aThinRollbackReplacesTheVolumeAndKeepsItsIdentity() throws StorageFailure {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
     var snap = host.thin("snap", "pool", 100).tagged(OwnTags.MANAGED, "lumeo.policy=p");
@@ -472,15 +474,23 @@ class PlansTest {
     var plan = system.plan(new Change.RollBack(home.uuid, snap.uuid, true, "before"));
     assertThat(commands(plan))
         .containsExactly(
-            "lvcreate -s -ky -n before --addtag lumeo.managed --addtag lumeo.origin=%s --addtag lumeo.run=ID vg/home"
+            "lvcreate -s -ky -pr -n before --addtag lumeo.managed --addtag lumeo.origin=%s --addtag lumeo.run=ID vg/home"
                 .formatted(home.uuid),
-            "lvrename vg snap lumeo-merge-BRIEF",
-            "lvcreate -s -ky -K -n snap --addtag lumeo.created=1700000000 --addtag lumeo.managed --addtag lumeo.origin=%s --addtag lumeo.policy=p --addtag lumeo.run=ID vg/lumeo-merge-BRIEF"
+            "lvchange --addtag lumeo.origin=%s vg/snap".formatted(home.uuid),
+            "lvcreate -s -ky -n lumeo-rollback-BRIEF --addtag lumeo.created=1700000000 --addtag lumeo.id=%s --addtag lumeo.run=ID vg/snap"
                 .formatted(home.uuid),
-            "lvconvert --merge -i 1 vg/lumeo-merge-BRIEF");
+            "lvremove -y vg/home",
+            "lvrename vg lumeo-rollback-BRIEF home",
+            "lvchange -kn vg/home",
+            "lvchange -ay -K vg/home");
     assertThat(system.apply(plan, Progress.none()).result()).isEqualTo(Result.DONE);
     assertThat(host.named("snap").tags).contains("lumeo.policy=p");
-    assertThat(host.find("before")).isPresent();
+    var after = system.outline();
+    assertThat(after.nameOf(home.uuid)).contains("vg/home");
+    assertThat(after.volume(home.uuid).orElseThrow().origin()).isNull();
+    assertThat(after.snapshotsOf(home.uuid))
+        .extracting(one -> after.nameOf(one))
+        .containsExactly("vg/snap", "vg/before");
   }
 
   @Test
@@ -725,12 +735,16 @@ class PlansTest {
   }
 
   /// Whoever wanted it has gone on writing since, and a merge would take that away.
-  @Test
-  void aRollbackThatWasCutBeforeItsMergeIsTakenBackAndNotFinished() throws StorageFailure {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aRollbackThatWasCutBeforeItsCommitIsTakenBackAndNotFinished(boolean inUse)
+      throws StorageFailure {
     host.pool("pool", 200);
     var home = host.thin("home", "pool", 100);
     var monday = host.thin("monday", "pool", 100).tagged(OwnTags.MANAGED).of("home");
-    breakBefore("--merge", new Change.RollBack(home.uuid, monday.uuid, true, "safety"));
+    home.open = inUse;
+    breakBefore(
+        inUse ? "--merge" : "-y", new Change.RollBack(home.uuid, monday.uuid, true, "safety"));
     assertThat(host.find("safety")).isPresent();
 
     var outcome = system.finish(system.unfinished().getFirst(), Progress.none());

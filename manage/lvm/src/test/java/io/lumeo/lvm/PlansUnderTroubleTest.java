@@ -285,6 +285,8 @@ class PlansUnderTroubleTest {
       assertThat(host.find("home-snap").isPresent() && host.find("mail-snap").isPresent())
           .as("the snapshots are kept")
           .isTrue();
+      assertThat(host.find("home")).isPresent();
+      assertThat(host.shape()).doesNotContain("lumeo-rollback-");
     }
     assertThat(leftNew()).isEmpty();
   }

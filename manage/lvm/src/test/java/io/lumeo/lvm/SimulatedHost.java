@@ -854,6 +854,9 @@ public final class SimulatedHost implements Commands {
     change(a);
     sequence++;
     volumes.remove(lv.get().uuid);
+    volumes.values().stream()
+        .filter(other -> other.origin.equals(lv.get().name))
+        .forEach(other -> other.origin = "");
     return ok("");
   }
 
@@ -899,6 +902,7 @@ public final class SimulatedHost implements Commands {
     if (a.contains("--refresh")) {
       endMerge(lv, "thin"); // that of a classic snapshot has only begun
     }
+    lv.skip &= !a.contains("-kn");
     lv.tags.removeAll(options(a, "--deltag"));
     lv.tags.addAll(options(a, "--addtag"));
     if (a.contains("--errorwhenfull")) {

@@ -171,11 +171,12 @@ record PoolState(
   }
 
   /// What the catalogue says a volume was made from, if that still exists. A younger volume only
-  /// reuses the name of a deleted origin.
+  /// reuses the name of a deleted origin, unless the origin tag shows that the clock was wrong.
   Optional<Volume> parent(Volume volume) {
     return Optional.ofNullable(volume.origin())
         .flatMap(this::named)
-        .filter(one -> !isYounger(one, volume));
+        .filter(
+            one -> !isYounger(one, volume) || volume.tags().contains(OwnTags.origin(uuid(one))));
   }
 
   private static boolean isYounger(Volume one, Volume other) {

@@ -37,6 +37,7 @@ public final class OwnTags {
   private static final String RUN = "lumeo.run=";
   private static final String ORIGIN = "lumeo.origin=";
   private static final String CREATED = "lumeo.created=";
+  private static final String IDENTITY = "lumeo.id=";
   private static final String TRASH = "lumeo.trash=";
   private static final String TRASH_UNTIL = "lumeo.trash-until=";
   private static final String HOLD = "lumeo.hold=";
@@ -54,6 +55,16 @@ public final class OwnTags {
   /// What it is a snapshot or clone of: LVM forgets it after a merge.
   public static String origin(String uuid) {
     return ORIGIN + uuid;
+  }
+
+  /// Marks the replacement that a rollback creates for the volume or snapshot with this uuid.
+  public static String identity(String uuid) {
+    return IDENTITY + uuid;
+  }
+
+  /// The uuid in the tag of [#identity].
+  public static Optional<String> identityIn(Collection<String> tags) {
+    return valueOf(IDENTITY, tags);
   }
 
   /// A copy of that snapshot, which is on another system or was.
@@ -335,6 +346,7 @@ public final class OwnTags {
         || tag.startsWith(RUN)
         || tag.startsWith(ORIGIN)
         || tag.startsWith(CREATED)
+        || tag.startsWith(IDENTITY)
         || tag.startsWith(KEY_FILE)
         || isOfTrash(tag);
   }

@@ -134,6 +134,12 @@ public final class PlanExecution<S> {
         run(i);
       }
     }
+    var damage = system.damage();
+    if (damage.isPresent()) {
+      entry = entry.ended("failed: " + damage.get());
+      journal.write(entry);
+      throw new CommandFailed(damage.get());
+    }
     progress.report("done", stepCount(), stepCount());
     return end(system.pending().isEmpty() ? Result.DONE : Result.DELAYED, "done");
   }

@@ -84,4 +84,12 @@ public interface StepRunner<S> {
   default List<String> pending() {
     return List.of();
   }
+
+  /// Checks the result after the last step.
+  ///
+  /// @return the damage that the steps have left, if any. The plan then ends as failed, and nothing
+  ///   is undone: a safety snapshot is needed more than ever
+  default Optional<String> damage() throws StorageFailure {
+    return Optional.empty();
+  }
 }

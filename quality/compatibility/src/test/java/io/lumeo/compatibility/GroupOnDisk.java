@@ -2,6 +2,7 @@ package io.lumeo.compatibility;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.lumeo.storage.OwnTags;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -10,6 +11,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /// What LVM's metadata say of a volume group, read from the disk on which they lie: what `lvs`
@@ -99,9 +101,11 @@ record GroupOnDisk(String name, Map<String, String> values) {
     return value("id");
   }
 
-  /// The uuid of a volume, hidden ones included.
+  /// The uuid by which Lumeo knows a volume, hidden ones included.
   String uuid(String volume) {
-    return value("logical_volumes/%s/id".formatted(volume));
+    var tags = values.getOrDefault("%s/logical_volumes/%s/tags".formatted(name, volume), "");
+    return OwnTags.identityIn(List.of(tags.split("[\\[\\], ]+")))
+        .orElseGet(() -> value("logical_volumes/%s/id".formatted(volume)));
   }
 
   long mib(String volume) {

@@ -170,7 +170,9 @@ class LvmSnapshotsIT {
           """);
 
       var data = guest.uuid("data");
-      expectDelayed(guest, new Change.RollBack(data, guest.uuid("one"), true, "before"));
+      var one = guest.uuid("one");
+      expectDelayed(guest, new Change.RollBack(data, one, true, "before"));
+      assertThat(guest.volume("one").uuid()).isEqualTo(one);
       guest.expectWritten("data");
       assertThatThrownBy(() -> guest.apply(new Change.Activate(guest.uuid("data"), true)))
           .isInstanceOf(StorageFailure.Busy.class);
@@ -185,7 +187,7 @@ class LvmSnapshotsIT {
           mount /dev/vg/data /mnt/data
           test ! -e /mnt/data/later
           umount /mnt/data
-          mount -o nouuid /dev/vg/before /mnt/data
+          mount -o ro,norecovery,nouuid /dev/vg/before /mnt/data
           test -e /mnt/data/later
           umount /mnt/data
           """);
@@ -193,10 +195,9 @@ class LvmSnapshotsIT {
       // LVM has forgotten whose snapshots these are; the tags have not.
       assertThat(guest.output("lvs --noheadings -o origin vg/two")).isEmpty();
       assertThat(guest.volume("two").origin()).isEqualTo(data);
-      assertThatThrownBy(
-              () -> guest.apply(new Change.RollBack(data, guest.uuid("two"), true, null)))
-          .isInstanceOf(Refused.class)
-          .hasMessageContaining("LVM has forgotten");
+      assertThat(guest.volume("one").uuid()).isEqualTo(one);
+      guest.apply(new Change.RollBack(data, guest.uuid("two"), true, null));
+      guest.shell("mount /dev/vg/data /mnt/data; test -e /mnt/data/kept");
     }
   }
 

@@ -289,7 +289,7 @@ public final class ConfiguredHosts {
             throughHelper ? DriverRules.throughHelper() : rules,
             environment.time(),
             environment.random());
-    var devices = new BlockDevices(VolumeDevices.COMMAND, VolumeDevices::read);
+    var devices = new BlockDevices(VolumeDevices.COMMAND, system::volumeDevices);
     return new HostSetup(settings, system, instrumented, throughHelper, Optional.of(devices));
   }
 

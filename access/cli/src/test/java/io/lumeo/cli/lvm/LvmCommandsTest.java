@@ -71,9 +71,9 @@ class LvmCommandsTest {
           pool set vg/pool --auto-extend-at 70            | tee /etc/lvm/profile/lumeo-70-20.profile;lvchange --metadataprofile lumeo-70-20 vg/pool;lvchange --monitor y vg/pool
           pool set vg/pool --auto-extend-at 0                     | tee /etc/lvm/profile/lumeo-never.profile
           lvm group extend vg /dev/sdc                          | vgextend vg /dev/sdc
-          snapshot rollback vg/home-snap | lvcreate -s -ky -n home-before-restore-
-          snapshot rollback vg/home-snap --safety before | lvcreate -s -ky -n before
-          snapshot rollback vg/home --to home-snap --no-safety | lvrename vg home-snap lumeo-merge-BRIEF
+          snapshot rollback vg/home-snap | lvcreate -s -ky -pr -n home-before-restore-
+          snapshot rollback vg/home-snap --safety before | lvcreate -s -ky -pr -n before
+          snapshot rollback vg/home --to home-snap --no-safety | lvchange --addtag lumeo.origin=
           snapshot rollback vg/home@home-snap --consume --no-safety | lvconvert --merge -i 1 vg/home-snap
           """)
   void aDryRunPrintsExactlyWhatWouldBeRun(String line, String commands) throws IOException {
