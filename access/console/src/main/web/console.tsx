@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { useConnection } from './api/events.ts';
 import { useResource } from './api/live.ts';
 import type { Task } from './api/model.ts';
-import { AlertsPage, useFiring } from './pages/alerts.tsx';
+import { AlertsPage, useActiveAlerts } from './pages/alerts.tsx';
 import { AuditPage } from './pages/audit.tsx';
 import { ClusterPage, useClusters } from './pages/cluster.tsx';
 import { HostPage, HostsPage } from './pages/hosts.tsx';
@@ -139,7 +139,7 @@ function Clusters({ current, onGo }: { current: string | undefined; onGo: () => 
 
 function Firing() {
   const { t } = useWords();
-  const firing = useFiring().filter((alert) => alert.severity !== 'info' && !alert.silencedBy);
+  const firing = useActiveAlerts().filter((alert) => alert.severity !== 'info' && !alert.silencedBy);
   return firing.length > 0 ? (
     <span className={firing.some((alert) => alert.severity === 'critical') ? 'tally critical' : 'tally'}>
       {firing.length} <span className="unseen">{t.alerts.states.firing}</span>

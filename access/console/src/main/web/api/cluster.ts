@@ -7,6 +7,7 @@ export interface ClusterSpace {
   /** Admitted, and allocated by the next count. */
   promisedBytes: number;
   usedBytes: number;
+  reserveBytes: number;
 }
 
 export interface ClusterNode {
@@ -32,6 +33,11 @@ export interface Cluster {
   stale: boolean;
   /** The most urgent first, each with what to do. */
   attention: string[];
+  notes: string[];
+  health: string;
+  healthReason: string;
+  /** In bytes of client data. */
+  usable: { sizeBytes: number; freeBytes: number; replicas: number };
   rebalancing: boolean;
   /** 0 for no limit. */
   repairBytesPerSecond: number;

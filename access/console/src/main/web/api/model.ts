@@ -152,6 +152,8 @@ export interface Pool extends StorageObject {
   /** Whether its volumes take space when they are written. */
   thin: boolean;
   usedBytes: number;
+  /** In bytes of client data; null unless the other sizes are raw. */
+  usable: { sizeBytes: number; usedBytes: number } | null;
   metadataSizeBytes: number | null;
   metadataUsedBytes: number | null;
   metadataThresholds: Thresholds | null;
@@ -234,8 +236,8 @@ export type Severity = 'critical' | 'warning' | 'info';
 
 export interface Overview {
   status: Status;
-  /** Without an alert: a system that has just stopped answering. */
-  needs: { alert: Alert | null }[];
+  /** Without an alert: a condition that the last evaluation of the rules has not seen. */
+  needs: { severity: Severity; title: string; detail: string; system: string; command: string | null; alert: Alert | null }[];
   capacity: { sizeBytes: number; usedBytes: number; reservedBytes: number; freeBytes: number };
   earliestFull: Forecast | null;
   version: string;
@@ -288,6 +290,8 @@ export interface Alert {
   rule: string;
   state: 'pending' | 'firing' | 'resolved';
   severity: Severity;
+  /** What its condition amounts to now; `state` follows after the hold time. */
+  status: Status;
   system: string;
   /** The uuid of the pool or volume that it is about. */
   subject: string | null;

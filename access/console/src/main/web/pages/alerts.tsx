@@ -56,13 +56,14 @@ export function AlertsPage() {
   );
 }
 
-export function useFiring(): Alert[] {
-  return useResource<Alert[]>('/alerts').data?.filter(({ state }) => state === 'firing') ?? [];
+/** The alerts whose condition holds now, pending ones included, and the notes. */
+export function useActiveAlerts(): Alert[] {
+  return useResource<Alert[]>('/alerts').data?.filter(({ state, severity, status }) => status !== 'ok' || (severity === 'info' && state === 'firing')) ?? [];
 }
 
 /** The alerts of one system, or of one of its pools or volumes. */
 export function AlertsOf({ system, subject }: { system: string; subject?: string }) {
-  const alerts = useFiring().filter((alert) => alert.system === system && (subject ?? alert.subject) === alert.subject);
+  const alerts = useActiveAlerts().filter((alert) => alert.system === system && (subject ?? alert.subject) === alert.subject);
   return alerts.length > 0 && <Alerts alerts={alerts} />;
 }
 

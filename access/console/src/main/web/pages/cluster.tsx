@@ -16,7 +16,7 @@ import { useSession } from '../session.tsx';
 import { statusOf } from '../status.ts';
 import { at, useStorage } from '../storage.ts';
 import { useWords } from '../words/index.ts';
-import { Alerts, useFiring } from './alerts.tsx';
+import { Alerts, useActiveAlerts } from './alerts.tsx';
 import { Nodes } from './nodes.tsx';
 
 /** The names of the systems that consist of nodes. */
@@ -34,7 +34,7 @@ interface Of {
 export function ClusterPage({ system }: { system: string }) {
   const { t } = useWords();
   const state = usePolled<Cluster>(at(system, 'cluster'));
-  const alerts = useFiring().filter((alert) => alert.system === system);
+  const alerts = useActiveAlerts().filter((alert) => alert.system === system);
   const thresholds = useStorage('pools', system).data?.[0]?.thresholds ?? null;
   const ofNodes = { system, alerts, thresholds };
   return (
@@ -62,9 +62,9 @@ export function ClusterPage({ system }: { system: string }) {
 }
 
 /** The alerts, and what the masters say at this moment: a trouble has to last some minutes to become an alert. */
-function Attention({ cluster: { attention, stale }, alerts }: Pick<Of, 'cluster'> & { alerts: Alert[] }) {
+function Attention({ cluster: { attention, notes, health, healthReason, stale }, alerts }: Pick<Of, 'cluster'> & { alerts: Alert[] }) {
   const { t, say } = useWords();
-  const [first, ...others] = attention;
+  const [first, ...others] = attention.length > 0 || health === 'ok' ? attention : [healthReason];
   return (
     <Section title={t.overview.needs}>
       {alerts.length > 0 && <Alerts alerts={alerts} />}
@@ -76,6 +76,11 @@ function Attention({ cluster: { attention, stale }, alerts }: Pick<Of, 'cluster'
           ))}
         </div>
       )}
+      {notes.map((note) => (
+        <p key={note} className="hint">
+          {say(note)}
+        </p>
+      ))}
       {(stale || (first === undefined && statusOf(alerts) === 'ok')) && (
         <p className="calm">
           <State tone={stale ? 'warning' : 'good'}>{stale ? t.cluster.stale : t.overview.nothing}</State> {stale && t.cluster.staleAbout}
@@ -85,25 +90,26 @@ function Attention({ cluster: { attention, stale }, alerts }: Pick<Of, 'cluster'
   );
 }
 
-function Space({ cluster: { space }, thresholds }: Pick<Of, 'cluster'> & { thresholds: Thresholds | null }) {
+function Space({ cluster: { space, usable }, thresholds }: Pick<Of, 'cluster'> & { thresholds: Thresholds | null }) {
   const { t } = useWords();
   const taken = Math.min(space.validBytes, space.allocatedBytes + space.promisedBytes);
-  const free = space.validBytes - taken;
+  const free = usable.freeBytes;
   return (
     <Section title={t.overview.capacity}>
       <p className="figure">
-        {bytes(free)} <span>{t.overview.freeOf(bytes(space.validBytes))}</span>
+        {bytes(free)} <span>{t.overview.freeOf(bytes(usable.sizeBytes))}</span>
       </p>
       <Bar
         label={t.overview.capacity}
-        whole={space.validBytes}
+        whole={usable.sizeBytes}
         thresholds={thresholds}
         shares={[
-          { kind: 'used', label: t.cluster.allocated, value: taken },
+          { kind: 'used', label: t.cluster.allocated, value: usable.sizeBytes - free },
           { kind: 'free', label: t.free, value: free },
         ]}
       />
-      <p className="hint">{t.cluster.spaceAbout(bytes(space.usedBytes))}</p>
+      <p className="hint">{t.cluster.usableAbout(usable.replicas)}</p>
+      <p className="hint">{t.cluster.spaceAbout(bytes(taken), bytes(space.validBytes), bytes(space.usedBytes), bytes(space.reserveBytes))}</p>
       {space.failedBytes > 0 && <p className="mistake">{t.cluster.failedSpace(bytes(space.failedBytes))}</p>}
     </Section>
   );

@@ -1,6 +1,7 @@
 import type { ReactNode } from 'react';
 import { useResource } from '../api/live.ts';
 import type { System } from '../api/model.ts';
+import { usePolled } from '../api/polled.ts';
 import { bytes } from '../format.ts';
 import { Empty, Loaded, Page, Section } from '../parts/page.tsx';
 import { Fact, Facts, State, Status, Time, byStatus } from '../parts/small.tsx';
@@ -23,7 +24,7 @@ export function HostsPage() {
 
 export function Systems() {
   const { t, say } = useWords();
-  const systems = useResource<System[]>('/systems');
+  const systems = usePolled<System[]>('/systems');
   const columns: Column<System>[] = [
     { key: 'state', title: t.state, show: (each) => <SystemStatus system={each} />, by: byStatus },
     { key: 'name', title: t.name, show: (each) => each.name, by: (each) => each.name },

@@ -1,18 +1,19 @@
 import { useState } from 'react';
 import { useResource } from '../api/live.ts';
 import type { Forecast, Overview, System, User } from '../api/model.ts';
+import { usePolled } from '../api/polled.ts';
 import { bytes, count, day } from '../format.ts';
 import { Opener } from '../parts/dialog.tsx';
 import { Future } from '../parts/future.tsx';
 import { Empty, Line, Loaded, Page, Section } from '../parts/page.tsx';
-import { Bar, State } from '../parts/small.tsx';
+import { Bar, Command, State, TONES } from '../parts/small.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import { find, pageOf, useStorage } from '../storage.ts';
 import { useWords } from '../words/index.ts';
 import { Alerts } from './alerts.tsx';
 import { GrowVolume, canGrow } from './changes.tsx';
-import { Systems, Unanswered } from './hosts.tsx';
+import { Systems } from './hosts.tsx';
 import { ExtendPool } from './pools.tsx';
 import { NewUser } from './settings.tsx';
 import { NewSnapshot, NewVolume } from './volumes.tsx';
@@ -20,7 +21,7 @@ import { NewSnapshot, NewVolume } from './volumes.tsx';
 /** What needs a person, worst first; then how full it all is, and when it will be. */
 export function OverviewPage() {
   const { t } = useWords();
-  const overview = useResource<Overview>('/overview');
+  const overview = usePolled<Overview>('/overview');
   return (
     <Page title={t.pages.overview}>
       <Loaded of={overview}>
@@ -52,7 +53,7 @@ export function OverviewPage() {
 const MANY = 6;
 
 function Needs({ overview: { needs, status } }: { overview: Overview }) {
-  const { t, language } = useWords();
+  const { t, language, say } = useWords();
   const [isUnfolded, setUnfolded] = useState(false);
   const alerts = needs.flatMap(({ alert }) => alert ?? []);
   if (needs.length === 0) {
@@ -68,7 +69,25 @@ function Needs({ overview: { needs, status } }: { overview: Overview }) {
   }
   return (
     <>
-      {alerts.length < needs.length && <Unanswered />}
+      {alerts.length < needs.length && (
+        <ol className="needs">
+          {needs
+            .filter(({ alert }) => alert === null)
+            .map(({ severity, title, detail, system, command }) => (
+              <li key={title} className={severity}>
+                <State tone={TONES[severity]}>{t.severities[severity]}</State>
+                <div>
+                  <strong>{say(title)}</strong>
+                  <p>{say(detail)}</p>
+                  {command && <Command text={command} />}
+                </div>
+                <div className="where">
+                  <Link href={to('hosts', system)}>{system}</Link>
+                </div>
+              </li>
+            ))}
+        </ol>
+      )}
       <Alerts alerts={alerts.slice(0, isUnfolded ? undefined : MANY)} />
       {alerts.length > MANY && !isUnfolded && (
         <button type="button" className="plain" onClick={() => setUnfolded(true)}>

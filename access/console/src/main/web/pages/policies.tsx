@@ -21,7 +21,7 @@ import { statusOf } from '../status.ts';
 import type { Located } from '../storage.ts';
 import type { Words } from '../words/index.ts';
 import { useWords } from '../words/index.ts';
-import { Alerts, useFiring } from './alerts.tsx';
+import { Alerts, useActiveAlerts } from './alerts.tsx';
 
 export function PoliciesPage() {
   const { t } = useWords();
@@ -50,7 +50,7 @@ function Policies({ policies }: { policies: Policy[] }) {
 }
 
 function useAlertsOf({ id }: Policy): Alert[] {
-  return useFiring().filter(({ labels }) => labels['policy'] === id);
+  return useActiveAlerts().filter(({ labels }) => labels['policy'] === id);
 }
 
 /** As bad as its worst alert, like every other state. */

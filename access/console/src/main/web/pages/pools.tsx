@@ -52,7 +52,7 @@ export function Pools({ system }: { system?: string }) {
         ),
       isExtra: true,
     },
-    { key: 'size', title: t.size, show: (each) => bytes(each.sizeBytes), by: (each) => each.sizeBytes, isNumber: true, isExtra: true },
+    { key: 'size', title: t.size, show: (each) => bytes((each.usable ?? each).sizeBytes), by: (each) => (each.usable ?? each).sizeBytes, isNumber: true, isExtra: true },
   ];
   const hasMetadata = pools.data?.some((each) => each.metadataSizeBytes !== null);
   const shown = columns.filter(({ key }) => key !== 'metadata' || hasMetadata);
@@ -112,7 +112,8 @@ function Details({ pool }: { pool: Located<Pool> }) {
     <>
       <AlertsOf system={pool.system} subject={pool.uuid} />
       <div className="two">
-        <Filled title={t.pools.data} whole={pool.sizeBytes} used={pool.usedBytes} thresholds={pool.thresholds} />
+        {pool.usable && <Filled title={t.pools.usable} whole={pool.usable.sizeBytes} used={pool.usable.usedBytes} />}
+        <Filled title={pool.usable ? t.pools.raw : t.pools.data} whole={pool.sizeBytes} used={pool.usedBytes} thresholds={pool.thresholds} />
         {pool.metadataSizeBytes !== null && (
           <Filled title={t.pools.metadata} whole={pool.metadataSizeBytes} used={pool.metadataUsedBytes ?? 0} thresholds={pool.metadataThresholds} />
         )}

@@ -172,6 +172,7 @@ export const en = {
   healths: {
     ok: 'Healthy',
     unknown: 'Unknown',
+    warning: 'Warning',
     degraded: 'Degraded',
     'out-of-space': 'Out of space',
     'read-only': 'Read-only',
@@ -375,6 +376,8 @@ export const en = {
     promised: 'Provisioned',
     overProvisioning: (all: string, volumes: string): string =>
       `${all} × the size of the pool, ${volumes} × without snapshots`,
+    usable: 'Usable space',
+    raw: 'Raw space',
     extendMetadata: 'Extend metadata',
     discards: 'Discards',
     newBlocks: 'New blocks',
@@ -416,7 +419,9 @@ export const en = {
     disk: (name: string, held: string, size: string): string => `${name} holds ${held} of ${size}`,
     asyncWal: 'Async WAL: a power cut may lose the last seconds of flushed writes.',
     failedDisk: (name: string, why: string): string => `${name} has failed: ${why}`,
-    spaceAbout: (held: string): string => `Counted over all replicas. The disks hold ${held} of data.`,
+    usableAbout: (replicas: number): string => `Usable space at a replica count of ${replicas}, on the datanodes that are in service.`,
+    spaceAbout: (allocated: string, size: string, held: string, reserve: string): string =>
+      `Raw space, over all replicas: ${allocated} of ${size} allocated, ${held} on disk, ${reserve} reserved for repair.`,
     failedSpace: (size: string): string => `${size} cannot be used now.`,
     healing: 'Healing',
     counts: { extents: 'Extents', degraded: 'Lacking a replica', unavailable: 'Unavailable', damaged: 'Damaged' },

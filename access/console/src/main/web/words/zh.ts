@@ -169,6 +169,7 @@ export const zh: Words = {
   healths: {
     ok: '正常',
     unknown: '未知',
+    warning: '警告',
     degraded: '降级',
     'out-of-space': '空间已满',
     'read-only': '只读',
@@ -370,6 +371,8 @@ export const zh: Words = {
     promised: '已分配容量',
     overProvisioning: (all, volumes) =>
       `存储池大小的 ${all} 倍，不计快照为 ${volumes} 倍`,
+    usable: '可用空间',
+    raw: '裸容量',
     extendMetadata: '扩容元数据',
     discards: '丢弃模式',
     newBlocks: '新数据块',
@@ -411,7 +414,8 @@ export const zh: Words = {
     disk: (name: string, held: string, size: string): string => `${name} 存有 ${held}，共 ${size}`,
     asyncWal: '异步 WAL：断电可能丢失最后几秒已刷新的写入。',
     failedDisk: (name: string, why: string): string => `${name} 已故障：${why}`,
-    spaceAbout: (held: string): string => `按所有副本合计。磁盘上实际存有 ${held} 数据。`,
+    usableAbout: (replicas) => `可用空间，按 ${replicas} 个副本和正在服务的数据节点计算。`,
+    spaceAbout: (allocated, size, held, reserve) => `裸容量（所有副本合计）：共 ${size}，已分配 ${allocated}，磁盘实际占用 ${held}，为修复预留 ${reserve}。`,
     failedSpace: (size: string): string => `有 ${size} 目前无法使用。`,
     healing: '修复',
     counts: { extents: '区段', degraded: '副本不足', unavailable: '不可用', damaged: '已损坏' },

@@ -167,6 +167,10 @@ class ClusterApiTest {
     cluster.write("web", 0, 1);
 
     cluster.nodes().stop("datanode-2");
+    await().until(() -> !cluster.administration().status().attention().isEmpty());
+    assertThat(api.ask("GET", "/overview", "").get("status")).isNotEqualTo("ok");
+    assertThat(api.ask("GET", SYSTEM, "").get("status")).isNotEqualTo("ok");
+    assertThat(api.list(SYSTEM + "/pools").getFirst()).containsEntry("health", "degraded");
     eventually(() -> firing().containsAll(List.of("NodeDown", "ReplicasMissing")));
 
     assertThat(firing()).doesNotContain("VolumeDegraded", "PoolNeedsCheck");

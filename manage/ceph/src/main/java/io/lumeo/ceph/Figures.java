@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /// How full and how well a cluster is: `ceph df`, `ceph pg dump pools` and `ceph health detail`.
 ///
@@ -16,6 +17,16 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
   /// The checks that say that data has fewer replicas than it should, or none: the worst first.
   private static final List<String> DEGRADING =
       List.of("PG_AVAILABILITY", "OBJECT_UNFOUND", "PG_DAMAGED", "OSD_DOWN", "PG_DEGRADED");
+
+  /// The checks that concern every pool, although no replica is missing.
+  private static final Set<String> WARNING =
+      Set.of(
+          "MON_DOWN",
+          "MON_CLOCK_SKEW",
+          "MGR_DOWN",
+          "OSD_NEARFULL",
+          "OSD_BACKFILLFULL",
+          "OSD_SCRUB_ERRORS");
 
   /// Of an image, unless it was made otherwise.
   private static final long OBJECT_BYTES = 4 << 20;
@@ -116,6 +127,11 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
         .flatMap(code -> checks.stream().filter(check -> check.code().equals(code)))
         .findFirst()
         .map(check -> new Health(Health.State.DEGRADED, check.summary()))
+        .or(() ->
+            checks.stream()
+                .filter(check -> WARNING.contains(check.code()))
+                .findFirst()
+                .map(check -> new Health(Health.State.WARNING, check.summary())))
         .orElse(Health.ok());
   }
 }

@@ -121,7 +121,8 @@ record InventoryMapping(HostState state) {
             .map(in::behindCache)
             .map(SpaceDemand::layout)
             .orElse(Layout.PLAIN),
-        options(pool));
+        options(pool),
+        null);
   }
 
   private static Pool.@Nullable Options options(VolumeRow pool) {

@@ -101,7 +101,8 @@ final class PoolInventory {
         pool.health(),
         capabilities(),
         Layout.PLAIN,
-        options(pool));
+        options(pool),
+        null);
   }
 
   private static Pool.Options options(PoolSummary pool) {

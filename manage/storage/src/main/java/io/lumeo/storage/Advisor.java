@@ -23,8 +23,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Changes nothing. As safe for use by several threads as its planning is.
 public final class Advisor {
-  /// An extension adds this part of what is there: a fifth.
+  /// An extension adds at least this part of what is there: a fifth.
   private static final int STEP_DIVISOR = 5;
+
+  /// An extension leaves the used share this far below its limit, so that the alert ends.
+  private static final double HEADROOM = 0.05;
 
   /// Sizes are multiples of this where no group has extents.
   private static final long OWN_UNIT_BYTES = 1 << 20;
@@ -42,6 +45,7 @@ public final class Advisor {
   private final List<String> options;
   private final Map<String, SnapshotSpace> spaces;
   private final HostShell shell;
+  private final Map<Trouble, Double> limits;
 
   /// Plans a change, as [StorageSystem#preview] does.
   @FunctionalInterface
@@ -53,7 +57,7 @@ public final class Advisor {
   ///
   /// @param options the words by which a command finds the system, `--host` or `--dir` first
   public Advisor(Inventory inventory, Planning planning, List<String> options) {
-    this(inventory, planning, options, Map.of(), HostShell.LOCAL);
+    this(inventory, planning, options, Map.of(), HostShell.LOCAL, Map.of());
   }
 
   private Advisor(
@@ -61,7 +65,9 @@ public final class Advisor {
       Planning planning,
       List<String> options,
       Map<String, SnapshotSpace> spaces,
-      HostShell shell) {
+      HostShell shell,
+      Map<Trouble, Double> limits) {
+    this.limits = limits;
     this.shell = shell;
     this.spaces = spaces;
     this.inventory = inventory;
@@ -73,12 +79,19 @@ public final class Advisor {
   ///
   /// @param counted what snapshots hold alone, by their uuids
   public Advisor withSpaces(Map<String, SnapshotSpace> counted) {
-    return new Advisor(inventory, planning, options, counted, shell);
+    return new Advisor(inventory, planning, options, counted, shell, limits);
   }
 
   /// The same for a host whose own tools are run through this shell.
   public Advisor withShell(HostShell other) {
-    return new Advisor(inventory, planning, options, spaces, other);
+    return new Advisor(inventory, planning, options, spaces, other, limits);
+  }
+
+  /// The same, whose extensions are large enough to bring usage below these limits.
+  ///
+  /// @param usedShares 0 to 1, by the trouble that begins there, such as [Trouble#POOL_DATA_FULL]
+  public Advisor withUsageLimits(Map<Trouble, Double> usedShares) {
+    return new Advisor(inventory, planning, options, spaces, shell, Map.copyOf(usedShares));
   }
 
   /// How the tools of its host are run.
@@ -102,9 +115,9 @@ public final class Advisor {
     }
   }
 
-  /// A fifth more data space for a pool, or as much as fits. Deleting frees nothing by itself, so
-  /// whoever has a full pool or something in its trash is told how to free space at once, with the
-  /// command that purges what is known to free most, or else the one that counts.
+  /// Enough data space for a pool, or as much as fits. Deleting frees nothing by itself, so whoever
+  /// has a full pool or something in its trash is told how to free space at once, with the command
+  /// that purges what is known to free most, or else the one that counts.
   public List<Advice> extendData(Pool pool) {
     long size = pool.data().sizeBytes();
     var advice =
@@ -113,6 +126,7 @@ public final class Advisor {
                 pool,
                 size,
                 size / STEP_DIVISOR,
+                shortfallBytes(pool.data(), limit(Trouble.POOL_DATA_FULL, pool)),
                 bytes -> new Change.ExtendPoolData(pool.uuid(), bytes)));
     var trash =
         volumesOf(pool)
@@ -244,7 +258,12 @@ public final class Advisor {
   /// Twice the metadata space for a pool, or as much as fits: it is small, and worst when full.
   public List<Advice> extendMetadata(Pool pool) {
     long size = sizeBytes(pool.metadata());
-    return extend(pool, size, size, bytes -> new Change.ExtendPoolMetadata(pool.uuid(), bytes));
+    return extend(
+        pool,
+        size,
+        size,
+        shortfallBytes(pool.metadata(), limit(Trouble.POOL_METADATA_FULL, pool)),
+        bytes -> new Change.ExtendPoolMetadata(pool.uuid(), bytes));
   }
 
   /// More of what a pool that takes no writes has run out of. One that is read-only for another
@@ -263,22 +282,27 @@ public final class Advisor {
     return isFull ? extendMetadata(pool) : check(pool);
   }
 
-  /// A fifth more for a volume and its file system, or as much as fits.
+  /// Enough space for a volume and its file system, or as much as fits.
   public List<Advice> extendVolume(Volume volume) {
     long size = volume.sizeBytes();
+    var files = volume.fileSystem() == null ? null : volume.fileSystem().usage();
+    // A file system keeps a part of the added space for itself too.
+    double overhead = Math.max(1, (double) size / Math.max(1, sizeBytes(files)));
     return extend(
         poolOf(volume),
         size,
         size / STEP_DIVISOR,
+        Math.round(overhead * shortfallBytes(files, limit(Trouble.FILE_SYSTEM_FULL))),
         bytes -> new Change.ExtendVolume(volume.uuid(), bytes, Change.WithFileSystem.GROW));
   }
 
-  /// A fifth more for the store of a classic snapshot, or as much as fits.
+  /// Enough space for the store of a classic snapshot, or as much as fits.
   public List<Advice> extendStore(Volume snapshot) {
     return extendStore(snapshot, sizeBytes(snapshot.data()) / STEP_DIVISOR);
   }
 
-  /// So many bytes more for the store, or as many as fit. A snapshot that is lost is to be removed.
+  /// At least so many bytes more for the store, or as many as fit. A snapshot that is lost is to be
+  /// removed.
   public List<Advice> extendStore(Volume snapshot, long moreBytes) {
     return snapshot.health().state() == Health.State.INVALID
         ? remove(snapshot)
@@ -286,6 +310,7 @@ public final class Advisor {
             poolOf(snapshot),
             sizeBytes(snapshot.data()),
             moreBytes,
+            shortfallBytes(snapshot.data(), limit(Trouble.SNAPSHOT_FULL)),
             bytes -> new Change.ExtendSnapshotStore(snapshot.uuid(), bytes));
   }
 
@@ -354,9 +379,28 @@ public final class Advisor {
         text.contains(BEFORE_COMMAND) ? CommandTarget.followedBy(text, options) : text);
   }
 
-  /// The largest extension up to `moreBytes` that is accepted. Only the planner knows what reserve,
-  /// stripes, mirrors and the spare take, so the size is found by bisection.
-  private List<Advice> extend(Pool pool, long nowBytes, long moreBytes, LongFunction<Change> to) {
+  private double limit(Trouble trouble) {
+    return limits.getOrDefault(trouble, 1.0);
+  }
+
+  /// A pool that refuses snapshots above its autoextend threshold must get below that too.
+  private double limit(Trouble trouble, Pool pool) {
+    var self = pool.traits().snapshotLimits() == null ? null : pool.selfExtension();
+    return Math.min(limit(trouble), self == null ? 1 : self.thresholdPercent() / 100.0);
+  }
+
+  /// The bytes to add for the used share to be clearly below `limit`; negative if it is already.
+  private static long shortfallBytes(@Nullable Usage usage, double limit) {
+    return usage == null
+        ? 0
+        : Math.round(usage.usedBytes() / Math.max(limit - HEADROOM, limit / 2)) - usage.sizeBytes();
+  }
+
+  /// The largest extension, up to the larger of `stepBytes` and `neededBytes`, that is accepted.
+  /// Only the planner knows what reserve, stripes, mirrors and the spare take, so the size is found
+  /// by bisection.
+  private List<Advice> extend(
+      Pool pool, long nowBytes, long stepBytes, long neededBytes, LongFunction<Change> to) {
     var group = Optional.ofNullable(pool.parent()).flatMap(inventory::pool).orElse(pool);
     boolean isGroup = !group.isThin();
     long unit = isGroup ? Math.max(1, group.unitBytes()) : OWN_UNIT_BYTES;
@@ -370,7 +414,7 @@ public final class Advisor {
       }
       return List.copyOf(advice);
     }
-    long most = Math.ceilDiv(nowBytes + moreBytes, unit);
+    long most = Math.ceilDiv(nowBytes + Math.max(stepBytes, neededBytes), unit);
     for (long tried = most; fits < most; tried = Math.ceilDiv(fits + most, 2)) {
       if (isAccepted(to.apply(tried * unit))) {
         fits = tried;
@@ -378,7 +422,13 @@ public final class Advisor {
         most = tried - 1;
       }
     }
-    return propose(to.apply(fits * unit));
+    var advice = new ArrayList<>(propose(to.apply(fits * unit)));
+    if (fits * unit < nowBytes + neededBytes) {
+      advice.add(
+          Advice.manual(
+              "No larger size is possible now, and usage stays near or above the threshold; free or add space too."));
+    }
+    return List.copyOf(advice);
   }
 
   private Stream<Volume> volumesOf(Pool pool) {

@@ -10,6 +10,8 @@ public record Health(State state, String reason) {
     OK,
     /// The system did not say.
     UNKNOWN,
+    /// Works with full redundancy, but an operator has to act: a disk is nearly full, for example.
+    WARNING,
     /// Works, and wants a person soon: a device is missing from a mirror, a check is needed.
     DEGRADED,
     /// Takes no writes for want of space.

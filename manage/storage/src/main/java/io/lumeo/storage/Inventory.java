@@ -160,17 +160,17 @@ public record Inventory(
     return pools.stream().filter(pool -> pool.parent() == null && !pool.repeatsAnother()).toList();
   }
 
-  /// The space of all pools, in which what they share counts once.
+  /// The usable space of all pools, in which what they share counts once.
   public Usage space() {
     long used = 0;
     long ownFree = 0;
     long sharedFree = 0;
     for (var pool : outermostPools()) {
-      used += pool.data().usedBytes();
+      used += pool.usableSpace().usedBytes();
       if (pool.traits().sharing() == PoolTraits.Sharing.FREE_SPACE) {
-        sharedFree = Math.max(sharedFree, pool.data().freeBytes());
+        sharedFree = Math.max(sharedFree, pool.usableSpace().freeBytes());
       } else {
-        ownFree += pool.data().freeBytes();
+        ownFree += pool.usableSpace().freeBytes();
       }
     }
     return new Usage(used + ownFree + sharedFree, used);

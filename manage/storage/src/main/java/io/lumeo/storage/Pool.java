@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// @param selfExtension what the system does by itself when the pool fills, or null when nothing
 /// @param layout how its data lie in its group
 /// @param options how a thin pool treats discards and writes; null for a volume group
+/// @param usable the space in bytes of client data, where `data` counts replicas and reserves; else
+///   null
 public record Pool(
     String uuid,
     String name,
@@ -32,7 +34,8 @@ public record Pool(
     Health health,
     Set<Capability> capabilities,
     Layout layout,
-    @Nullable Options options) {
+    @Nullable Options options,
+    @Nullable Usage usable) {
 
   /// A linear pool without options.
   public Pool(
@@ -62,6 +65,7 @@ public record Pool(
         health,
         capabilities,
         Layout.PLAIN,
+        null,
         null);
   }
 
@@ -96,6 +100,11 @@ public record Pool(
     public Options(String discards, boolean zeroNewBlocks, boolean errorIfNoSpace) {
       this(discards, zeroNewBlocks, errorIfNoSpace, null, null, null, null, null, null);
     }
+  }
+
+  /// The space in bytes of client data.
+  public Usage usableSpace() {
+    return usable == null ? data : usable;
   }
 
   /// Whether its volumes take space when they are written, not when they are created.

@@ -68,7 +68,14 @@ final class ClusterText {
             + (cluster.leader() == null
                 ? "none leads"
                 : "%s leads, in term %d".formatted(cluster.leader(), cluster.term())));
-    printer.line("space:    " + space(cluster.space()));
+    var usable = cluster.usable();
+    printer.line(
+        "usable:   %s free of %s, at replicas=%d"
+            .formatted(
+                Words.bytes(usable.freeBytes()),
+                Words.bytes(usable.sizeBytes()),
+                usable.replicas()));
+    printer.line("raw:      " + space(cluster.space()));
     printer.line("extents:  " + healing(cluster));
     versions(cluster).ifPresent(line -> printer.line("version:  " + line));
     printer.line("");
@@ -77,13 +84,15 @@ final class ClusterText {
       printer.line("");
       printer.steps("Needs you:", cluster.attention());
     }
+    if (!cluster.notes().isEmpty()) {
+      printer.line("");
+      printer.steps("Notes:", cluster.notes());
+    }
   }
 
   private static String health(ClusterView cluster) {
-    if (!cluster.healthReason().isEmpty()) {
-      return Records.word(cluster.health()) + ": " + cluster.healthReason();
-    }
-    return cluster.attention().isEmpty() ? "ok" : "ok for now, but see what needs you below";
+    return Records.word(cluster.health())
+        + (cluster.healthReason().isEmpty() ? "" : ": " + cluster.healthReason());
   }
 
   /// What a datanode that is down last held counts until it is back to delete it, or is removed.

@@ -199,12 +199,7 @@ public record LocatedSystem(
       return null;
     }
     var rules = known.map(OnDemandMonitoring::rules).orElseGet(Rules::defaults);
-    var board = new StatusBoard(rules, List.of());
-    var level = board.poolData().status(pool.data().ratio());
-    var metadata = pool.metadata();
-    if (metadata != null) {
-      level = level.or(board.poolMetadata().status(metadata.ratio()));
-    }
+    var level = new StatusBoard(rules, List.of()).usage(pool);
     return level.compareTo(Status.of(pool.health())) > 0 ? Records.word(level) : null;
   }
 

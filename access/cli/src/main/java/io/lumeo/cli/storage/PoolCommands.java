@@ -61,7 +61,7 @@ final class PoolCommands {
                   .map(pool -> PoolRow.of(names, pool, target.usageLevel(pool)))
                   .toList();
             });
-    session.printer(options).list(rows, PoolRow.COLUMNS);
+    session.printer(options).list(rows, PoolRow.columns(rows));
   }
 
   @Command(name = "show", description = "Shows everything there is to know of a pool.")
@@ -79,6 +79,10 @@ final class PoolCommands {
               var all =
                   new LinkedHashMap<String, @Nullable Object>(
                       Records.fields(PoolRow.of(names, pool, target.usageLevel(pool))));
+              if (pool.usable() == null) {
+                all.remove("usableSizeBytes");
+                all.remove("usableFreeBytes");
+              }
               target.reader().details(pool.uuid()).forEach(all::putIfAbsent);
               return all;
             });

@@ -7,6 +7,7 @@ import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.Volume;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// @param kind what its system calls it
 /// @param state its health, as its system reports it
 /// @param status the same, or `warning` or `critical` where its usage is worse than that
+/// @param usableSizeBytes like `usableFreeBytes` in bytes of client data; null unless the other
+///   sizes are raw
 /// @param volumeCount like `snapshotCount` without what is in the trash
 /// @param overProvisioning the sizes of all that it holds, over its own
 
@@ -27,6 +30,8 @@ public record PoolRow(
     String kind,
     Health.State state,
     String status,
+    @Nullable Long usableSizeBytes,
+    @Nullable Long usableFreeBytes,
     long dataSizeBytes,
     long dataUsedBytes,
     long dataFreeBytes,
@@ -37,7 +42,7 @@ public record PoolRow(
     long trashCount,
     double overProvisioning,
     String uuid) {
-  static final List<Column<PoolRow>> COLUMNS =
+  private static final List<Column<PoolRow>> COLUMNS =
       List.of(
           Column.text("NAME", PoolRow::address),
           Column.text("STATE", PoolRow::status),
@@ -53,6 +58,21 @@ public record PoolRow(
           Column.text("KIND", PoolRow::kind).ifWide(),
           Column.text("UUID", PoolRow::uuid).ifWide());
 
+  /// The table's columns. Usable space comes before the sizes if any of those are raw.
+  static List<Column<PoolRow>> columns(List<PoolRow> rows) {
+    var columns = new ArrayList<>(COLUMNS);
+    if (rows.stream().anyMatch(row -> row.usableFreeBytes() != null)) {
+      columns.add(
+          2,
+          Column.number(
+              "USABLE FREE",
+              row ->
+                  Size.human(
+                      Objects.requireNonNullElse(row.usableFreeBytes(), row.dataFreeBytes()))));
+    }
+    return columns;
+  }
+
   /// @param usageLevel as [StorageSystems.Target#usageLevel]
   static PoolRow of(NameResolver names, Pool pool, @Nullable String usageLevel) {
     var all =
@@ -60,6 +80,7 @@ public record PoolRow(
     var live = all.stream().filter(one -> !NameResolver.isTrashed(one)).toList();
     long snapshots = live.stream().filter(Volume::isSnapshot).count();
     var data = pool.data();
+    var usable = pool.usable();
     var metadata = pool.metadata();
     return new PoolRow(
         pool.name(),
@@ -67,6 +88,8 @@ public record PoolRow(
         pool.traits().label(),
         pool.health().state(),
         Objects.requireNonNullElse(usageLevel, Records.word(pool.health().state())),
+        usable == null ? null : usable.sizeBytes(),
+        usable == null ? null : usable.freeBytes(),
         data.sizeBytes(),
         data.usedBytes(),
         data.freeBytes(),

@@ -102,8 +102,34 @@ final class VolumeListing {
               }
             }
           }
+          warnOfUnwritablePools(names, volumes);
           return rows(names, volumes, counts(target, names.inventory(), volumes, exact));
         });
+  }
+
+  /// The figures of a thin volume do not show that its pool accepts no more data.
+  private void warnOfUnwritablePools(NameResolver names, List<Volume> listed) {
+    for (var pool : names.inventory().pools()) {
+      var problem = whyUnwritable(pool);
+      if (problem != null && listed.stream().anyMatch(one -> one.dataPool().equals(pool.uuid()))) {
+        session
+            .console()
+            .warn(
+                "pool %s %s; 'lumeo doctor' says what to do"
+                    .formatted(names.address(pool), problem));
+      }
+    }
+  }
+
+  private static @Nullable String whyUnwritable(Pool pool) {
+    var full = "is full: writes that need new space wait or fail";
+    return switch (pool.health().state()) {
+      case OUT_OF_SPACE -> full;
+      case READ_ONLY -> "is read-only: " + pool.health().problem();
+      case INVALID, FAILED -> "has failed: " + pool.health().problem();
+      case OK, UNKNOWN, WARNING, DEGRADED ->
+          pool.isThin() && pool.usableSpace().ratio() >= 1 ? full : null;
+    };
   }
 
   /// The whole inventory, if the outline does not say what a wanted thin volume holds.

@@ -7,6 +7,7 @@ import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Remedy;
 import io.lumeo.alerts.Severity;
 import io.lumeo.alerts.Silence;
+import io.lumeo.alerts.Status;
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
@@ -68,11 +69,13 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
   /// @param silencedBy the silence that keeps it from being announced, or null
   /// @param value what its rule looks at: a share of 1, seconds or a number; null when it has no
   ///   end
+  /// @param status what its condition amounts to now; `state` follows after the hold time
   public record AlertView(
       String id,
       String rule,
       Alert.Phase state,
       Severity severity,
+      Status status,
       String system,
       @Nullable String subject,
       String object,
@@ -92,6 +95,7 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
           alert.rule(),
           alert.phase(),
           known.severity(),
+          known.status(),
           alert.system(),
           alert.subject().isEmpty() ? null : alert.subject(),
           alert.object(),

@@ -79,7 +79,8 @@ public final class EventPublisher implements Monitoring {
     watch.look(look);
     var statuses = watch.statuses();
     var settings = look.host().settings();
-    var member = new Member(settings, Optional.of(look), look::host, true, watch.commandOptions());
+    var member =
+        new Member(settings, Optional.of(look), look::host, true, () -> {}, watch.commandOptions());
     if (look instanceof PollResult.Seen seen) {
       publishVolumes(seen.inventory(), statuses, member.commandTarget());
     }
@@ -256,6 +257,7 @@ public final class EventPublisher implements Monitoring {
       return before != null
           && before.state() == now.state()
           && before.severity() == now.severity()
+          && before.status() == now.status()
           && before.remedies().equals(now.remedies())
           && Objects.equals(before.silencedBy(), now.silencedBy());
     }

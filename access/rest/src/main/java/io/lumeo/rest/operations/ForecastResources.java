@@ -1,10 +1,9 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.PollResult;
 import io.lumeo.agent.watch.ForecastView;
-import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.Severity;
 import io.lumeo.alerts.Status;
+import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
 import io.lumeo.forecasts.Bucket;
 import io.lumeo.forecasts.Forecast;
@@ -99,9 +98,22 @@ record ForecastResources(ManagedSystems managed, String version) implements Reso
           alert.next(),
           alert);
     }
+
+    static Need of(Member member, StatusBoard.Condition condition, Instant now) {
+      var doctor = member.commandTarget().line("lumeo doctor");
+      return new Need(
+          condition.status() == Status.CRITICAL ? Severity.CRITICAL : Severity.WARNING,
+          "%s on %s is not healthy".formatted(condition.object(), member.name()),
+          condition.reason(),
+          member.name(),
+          now,
+          doctor,
+          List.of(doctor),
+          null);
+    }
   }
 
-  /// Of all systems together.
+  /// The usable space of all systems together.
   ///
   /// @param usedBytes what holds data
   /// @param reservedBytes what is set aside for pools and volumes, and holds none yet
@@ -113,24 +125,29 @@ record ForecastResources(ManagedSystems managed, String version) implements Reso
     var statuses = managed.watch().statuses();
     var status = statuses.overall();
     managed.watch().alerts().stream()
-        .filter(known -> known.alert().phase() == Alert.Phase.FIRING && known.silence().isEmpty())
-        .filter(known -> known.severity() != Severity.INFO)
+        .filter(known -> known.status() != Status.OK && known.silence().isEmpty())
         .map(known -> AlertView.of(known, managed.watch()))
         .map(Need::of)
         .forEach(needs::add);
+    var inventories = new ArrayList<Inventory>();
     for (var member : managed.members()) {
-      var isTold = needs.stream().anyMatch(need -> need.system().equals(member.name()));
-      if (member.look().orElse(null) instanceof PollResult.Missed && !isTold) {
-        // Its alert waits for a while before it says so.
-        needs.add(unreachable(SystemView.of(member, statuses, false), now));
-        status = status.or(Status.WARNING);
+      var inventory = member.inventory();
+      inventory.ifPresent(inventories::add);
+      var view = SystemView.of(member, inventory, statuses, false);
+      status = status.or(view.status());
+      if (view.state() == SystemView.State.FAILING
+          && needs.stream().noneMatch(need -> need.system().equals(member.name()))) {
+        needs.add(unreachable(view, now));
       }
+      inventory
+          .flatMap(statuses::unreported)
+          .ifPresent(condition -> needs.add(Need.of(member, condition, now)));
     }
     needs.sort(
         Comparator.comparing(Need::severity, Comparator.reverseOrder())
             .thenComparing(Need::since)
             .thenComparing(Need::title));
-    var inventories = managed.inventories();
+
     return Answer.ok(
         new Overview(status, needs, capacity(inventories), earliest(inventories), version));
   }
@@ -155,8 +172,8 @@ record ForecastResources(ManagedSystems managed, String version) implements Reso
     for (var inventory : inventories) {
       size += inventory.space().sizeBytes();
       for (var pool : inventory.outermostPools()) {
-        given += pool.data().usedBytes();
-        holding += pool.data().usedBytes() - emptyBytes(inventory, pool);
+        given += pool.usableSpace().usedBytes();
+        holding += pool.usableSpace().usedBytes() - emptyBytes(inventory, pool);
       }
     }
     return new Capacity(size, holding, given - holding, size - given);

@@ -53,6 +53,7 @@ public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationFold
                 Optional.ofNullable(looks.get(host.name())),
                 () -> agent.setup(host),
                 true,
+                () -> agent.requestPoll(host.name()),
                 watch.commandOptions()))
         .toList();
   }

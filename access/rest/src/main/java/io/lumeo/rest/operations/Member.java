@@ -5,6 +5,7 @@ import io.lumeo.agent.PollResult;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.CommandTarget;
+import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -18,12 +19,14 @@ import java.util.stream.Collectors;
 /// @param look its latest poll, if there was one
 /// @param opening gives its driver, and asks the system nothing
 /// @param isPolled whether an agent looks after it
+/// @param requestPoll asks that agent for an early poll, without waiting
 /// @param commandOptions by which a command finds the configuration that names it
 record Member(
     HostSettings settings,
     Optional<PollResult> look,
     Supplier<HostSetup> opening,
     boolean isPolled,
+    Runnable requestPoll,
     List<String> commandOptions) {
 
   /// @throws StorageException.NotFound if there is none of that name
@@ -64,11 +67,25 @@ record Member(
   /// viewers do not load them.
   Optional<Inventory> inventory() {
     var cheap = ready().map(HostSetup::system).filter(StorageSystem::isInventoryCheap);
-    try {
-      return cheap.isPresent() ? Optional.of(cheap.get().inventory()) : known();
-    } catch (StorageFailure _) {
-      return known(); // its poll will say that it does not answer
+    if (cheap.isEmpty()) {
+      return known();
     }
+    try {
+      var current = cheap.get().inventory();
+      if (known().filter(polled -> !states(polled).equals(states(current))).isPresent()) {
+        requestPoll.run();
+      }
+      return Optional.of(current);
+    } catch (StorageFailure _) {
+      if (look.orElse(null) instanceof PollResult.Seen) {
+        requestPoll.run(); // which reports the failure
+      }
+      return known();
+    }
+  }
+
+  private static List<Health.State> states(Inventory inventory) {
+    return inventory.pools().stream().map(pool -> pool.health().state()).toList();
   }
 
   /// The same for a caller that cannot do without.
@@ -78,7 +95,7 @@ record Member(
 
   private Optional<Inventory> known() {
     return switch (look.orElse(null)) {
-      case PollResult.Seen latest -> Optional.of(latest.inventory());
+      case PollResult.Seen latest -> Optional.of(latest.inventory().withUsage(latest.usage()));
       case PollResult.Missed missed -> Optional.ofNullable(missed.last());
       case null -> Optional.empty();
     };

@@ -9,6 +9,7 @@ import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Usage;
 import io.lumeo.storage.VolumeOption;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,12 +21,13 @@ import org.jspecify.annotations.Nullable;
 /// @param thin whether its volumes take space when they are written, so that it can be
 ///   over-provisioned
 /// @param pool the name of the group that it draws from, or null
+/// @param usable in bytes of client data; null unless the other sizes count replicas and reserves
 /// @param metadataSizeBytes null where there is no metadata
 /// @param unitBytes what space is given out in
 /// @param virtualBytes what its volumes come to, snapshots included
 /// @param promisedBytes the same without snapshots
 /// @param healthReason what is wrong, or empty
-/// @param status the worst of its health and its own alerts
+/// @param status the worst of its health, its usage and its own alerts
 /// @param thresholds of its data; null where being full is no trouble, as in a volume group
 /// @param options the settings of a thin pool; null for a volume group
 /// @param volumeOptions what its new volumes take as `options`
@@ -36,6 +38,7 @@ public record PoolView(
     String kind,
     boolean thin,
     @Nullable String pool,
+    @Nullable Usage usable,
     long sizeBytes,
     long usedBytes,
     @Nullable Long metadataSizeBytes,
@@ -69,6 +72,7 @@ public record PoolView(
         pool.parent() == null
             ? null
             : inventory.pool(pool.parent()).map(Pool::name).orElse(pool.parent()),
+        pool.usable(),
         pool.data().sizeBytes(),
         pool.data().usedBytes(),
         metadata == null ? null : Long.valueOf(metadata.sizeBytes()),

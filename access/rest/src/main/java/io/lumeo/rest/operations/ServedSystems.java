@@ -68,7 +68,9 @@ public final class ServedSystems {
   List<Member> members() {
     var members = new ArrayList<>(managed.map(ManagedSystems::members).orElse(List.of()));
     if (pool.isPresent() && members.stream().noneMatch(this::isServed)) {
-      members.add(new Member(pool.get().settings(), Optional.empty(), pool::get, false, List.of()));
+      members.add(
+          new Member(
+              pool.get().settings(), Optional.empty(), pool::get, false, () -> {}, List.of()));
     }
     return members;
   }

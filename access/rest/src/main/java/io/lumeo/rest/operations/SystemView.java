@@ -10,6 +10,7 @@ import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// A summary of a system.
@@ -17,11 +18,12 @@ import org.jspecify.annotations.Nullable;
 /// @param kind as the configuration has it, for display: `lvm`, `pool`
 /// @param where its folder, or how `ssh` calls it; `this machine` for its own volume groups
 /// @param commandOptions the words that a command on the server needs to know it by its name
-/// @param status that of its worst alert; at least a warning while it does not answer
+/// @param status the worst of its pools, volumes and alerts; at least a warning while it does not
+///   answer
 /// @param served whether it is the pool that this server serves, which has exports and details
 /// @param problem why it could not be looked at, or that its answer may be old; or null
 /// @param lookedAt when it last answered, or null if it never did
-/// @param sizeBytes of its groups, and of its pools that draw from none
+/// @param sizeBytes the usable space of its groups, and of its pools that draw from none
 public record SystemView(
     String name,
     String kind,
@@ -48,7 +50,11 @@ public record SystemView(
   }
 
   static SystemView of(Member member, StatusBoard statuses, boolean served) {
-    var inventory = member.inventory();
+    return of(member, member.inventory(), statuses, served);
+  }
+
+  static SystemView of(
+      Member member, Optional<Inventory> inventory, StatusBoard statuses, boolean served) {
     var space = inventory.map(Inventory::space).orElse(new Usage(0, 0));
     var volumes =
         inventory.stream()
@@ -63,7 +69,10 @@ public record SystemView(
         member.commandOptions(),
         served,
         state(member),
-        statuses.of(member.name()).or(state(member) == State.FAILING ? Status.WARNING : Status.OK),
+        inventory
+            .map(statuses::of)
+            .orElse(statuses.of(member.name()))
+            .or(state(member) == State.FAILING ? Status.WARNING : Status.OK),
         member.look().orElse(null) instanceof PollResult.Missed missed
             ? missed.reason()
             : inventory.filter(Inventory::isStale).map(_ -> Inventory.STALE).orElse(null),

@@ -119,7 +119,7 @@ public record ClusterRoutes(ClusterCalls calls) {
     var condition = Condition.DEGRADED;
     if (status.stale() || status.healing().unavailable() > 0) {
       condition = Condition.UNAVAILABLE;
-    } else if (recovery(status).whole() && status.attention().isEmpty()) {
+    } else if (status.isHealthy()) {
       condition = Condition.HEALTHY;
     }
     var async = status.vitals().stream().filter(Vitals::asyncWal).map(Vitals::node).toList();

@@ -98,7 +98,10 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         null,
         new TreeSet<>(),
         ClusterTroubles.of(status).health(),
-        EnumSet.of(Capability.THIN_SNAPSHOT, Capability.SNAPSHOTS_AT_ONCE, Capability.NODES));
+        EnumSet.of(Capability.THIN_SNAPSHOT, Capability.SNAPSHOTS_AT_ONCE, Capability.NODES),
+        Layout.PLAIN,
+        null,
+        UsableSpace.of(status).usage());
   }
 
   private Volume volume(VolumeInfo volume) {

@@ -59,9 +59,17 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
     if (!problems.isEmpty()) {
       return new Health(Health.State.DEGRADED, problems.getFirst().detail());
     }
+    if (status.isHealthy()) {
+      return Health.ok();
+    }
+    var unheard = status.unheardDatanodes();
+    if (!unheard.isEmpty()) {
+      return new Health(
+          Health.State.DEGRADED, "%s is silent, and may be down".formatted(unheard.getFirst()));
+    }
     int degraded = status.healing().degraded();
     return degraded == 0
-        ? Health.ok()
+        ? new Health(Health.State.WARNING, status.actionRequired().getFirst())
         : new Health(Health.State.DEGRADED, "%d extents are being repaired".formatted(degraded));
   }
 

@@ -7,11 +7,13 @@ import io.lumeo.storage.Words;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The state of a cluster, for commands and REST. Sizes are bytes, over all replicas.
+/// The state of a cluster, for commands and REST. Sizes are bytes; those of `space` are raw, over
+/// all replicas.
 ///
 /// @param stale whether no master has a majority, so that all of this may be old
 /// @param healthReason what is wrong, or empty
 /// @param attention what needs an operator, the most urgent first, each with what to do
+/// @param notes information that does not affect the health
 /// @param leader the master that leads, or null
 /// @param repairBytesPerSecond the most that repair copies to one datanode; 0 for no limit
 public record ClusterView(
@@ -20,10 +22,12 @@ public record ClusterView(
     Health.State health,
     String healthReason,
     List<String> attention,
+    List<String> notes,
     @Nullable String leader,
     long term,
     boolean rebalancing,
     long repairBytesPerSecond,
+    UsableSpace usable,
     ClusterStatus.Space space,
     Healing healing,
     List<NodeView> nodes) {
@@ -43,18 +47,20 @@ public record ClusterView(
       List<ClusterStatus.Wait> waiting) {}
 
   static ClusterView of(ClusterStatus status) {
-    var health = health(status);
+    var health = ClusterTroubles.of(status).health();
     var healing = status.healing();
     return new ClusterView(
         status.uuid(),
         status.stale(),
         health.state(),
         health.reason(),
-        status.attention(),
+        status.actionRequired(),
+        status.notes(),
         status.stale() ? null : status.masters().leader(),
         status.masters().term(),
         healing.rebalancing(),
         healing.bytesPerSecond(),
+        UsableSpace.of(status),
         status.space(),
         new Healing(
             healing.extents(),
@@ -65,16 +71,6 @@ public record ClusterView(
             healing.copies(),
             healing.waiting()),
         NodeView.all(status));
-  }
-
-  /// A datanode that has just fallen silent is nothing for alerts yet, but who looks is told.
-  private static Health health(ClusterStatus status) {
-    var health = ClusterTroubles.of(status).health();
-    var unheard = status.unheardDatanodes();
-    return health.isOk() && !unheard.isEmpty()
-        ? new Health(
-            Health.State.DEGRADED, "%s is silent, and may be down".formatted(unheard.getFirst()))
-        : health;
   }
 
   /// The node of that name.

@@ -10,10 +10,16 @@ import org.jspecify.annotations.Nullable;
 
 /// The options of a cluster's volumes, as they are declared to the layers above.
 final class VolumeOptions {
+  static final int DEFAULT_REPLICAS = 3;
+
   private static final List<String> COUNTS = List.of("1", "2", "3");
 
   private static final VolumeOption REPLICAS =
-      new VolumeOption(VolumeOption.REPLICAS, "How many replicas it has", COUNTS, "3");
+      new VolumeOption(
+          VolumeOption.REPLICAS,
+          "How many replicas it has",
+          COUNTS,
+          Integer.toString(DEFAULT_REPLICAS));
   private static final VolumeOption MIN_REPLICAS =
       new VolumeOption("min-replicas", "Writes wait while it has fewer replicas than", COUNTS, "1");
   private static final VolumeOption THICK =

@@ -3,6 +3,7 @@ package io.lumeo.cluster.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.driver.ClusterTroubles.Problem;
+import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Geometry;
@@ -12,6 +13,7 @@ import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Timings;
 import io.lumeo.storage.Health;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.Trouble;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +24,47 @@ import org.junit.jupiter.api.Test;
 class ClusterViewTest {
   private static final ClusterStatus.Space SPACE = new ClusterStatus.Space(100, 0, 0, 0, 0, 0, 0);
   private static final Redundancy.Coding CODE = new Redundancy.Coding(6, 3, Duration.ZERO, 0);
+
+  @Test
+  void everyLineThatRequiresActionMakesTheClusterAndItsPoolUnhealthy() {
+    for (var line :
+        List.of(
+            Attention.DISK_FULL.line("a", "d1", 90),
+            Attention.CROWDED.line("1 extent"),
+            ClusterStatus.unheard("d2", "m"),
+            "a line of a later version")) {
+      var status = status(List.of(line));
+      assertThat(status.isHealthy()).isFalse();
+      assertThat(ClusterView.of(status).health())
+          .isNotEqualTo(Health.State.OK)
+          .isEqualTo(new ClusterInventory(status).usage().health().state());
+    }
+    var noted = ClusterView.of(status(List.of(Attention.BACKUP_RUNNING.line())));
+    assertThat(noted.health()).isEqualTo(Health.State.OK);
+    assertThat(noted.attention()).isEmpty();
+    assertThat(noted.notes()).hasSize(1);
+  }
+
+  @Test
+  void usableSpaceLeavesOutReplicasTheReserveAndDatanodesThatAreDown() {
+    var small = datanode(true, 100, 0);
+    assertThat(usable(small, small, small, small)).isEqualTo(new UsableSpace(106, 106, 3));
+    assertThat(usable(small, small, small, datanode(false, 100, 0)))
+        .isEqualTo(new UsableSpace(80, 80, 3));
+    assertThat(usable(small, small, datanode(true, 9000, 0))).isEqualTo(new UsableSpace(80, 80, 3));
+    assertThat(usable(small, small, datanode(true, 100, 90))).isEqualTo(new UsableSpace(80, 0, 3));
+    assertThat(usable(small, small)).isEqualTo(new UsableSpace(80, 80, 2));
+    assertThat(usable()).isEqualTo(new UsableSpace(0, 0, 1));
+  }
+
+  private static UsableSpace usable(ClusterStatus.Datanode... nodes) {
+    return UsableSpace.of(Records.with(status(List.of()), "datanodes", List.of(nodes)));
+  }
+
+  private static ClusterStatus.Datanode datanode(boolean up, long size, long allocated) {
+    var space = new ClusterStatus.Space(size, 0, allocated, 0, 0, 0, size / 5);
+    return Records.with(datanodes(1).getFirst(), Map.of("up", up, "space", space));
+  }
 
   @Test
   void aClusterIsNotCalledOkWhileADatanodeIsSilent() {

@@ -29,6 +29,35 @@ public record ClusterStatus(
           "(?<=cannot be read, in ).*(?=: no current replica)"
               + "|(?<=no gateway can serve ).*(?=; start a datanode)");
 
+  /// Whether all data is fully replicated and no operator has to act. Every interface that shows
+  /// the health of a cluster decides by this.
+  public boolean isHealthy() {
+    return !stale
+        && healing.degraded() + healing.unavailable() + healing.damaged() == 0
+        && actionRequired().isEmpty();
+  }
+
+  /// The lines of [#attention] that make the cluster unhealthy: all but the [#notes].
+  public List<String> actionRequired() {
+    return attention.stream().filter(line -> !isNote(line)).toList();
+  }
+
+  /// The lines of [#attention] that only report on work that an operator has started.
+  public List<String> notes() {
+    return attention.stream().filter(this::isNote).toList();
+  }
+
+  private boolean isNote(String line) {
+    return Attention.read(line)
+        .map(Attention.Line::kind)
+        .filter(kind ->
+            kind == Attention.BACKUP_RUNNING
+                || kind == Attention.DECOMMISSIONED
+                || (kind == Attention.NOT_HEALED
+                    && healing.degraded() + healing.unavailable() + healing.damaged() == 0))
+        .isPresent();
+  }
+
   /// The [#attention] for those who have not said who they are: it names no volume.
   public List<String> publicAttention() {
     return attention.stream()

@@ -492,6 +492,14 @@ public final class Agent implements AutoCloseable {
     }
   }
 
+  /// Has a host polled out of turn, and returns at once.
+  public void requestPoll(String host) {
+    var group = groups.get(host);
+    if (group != null) {
+      group.wake();
+    }
+  }
+
   private ConfigurationSource.Change reloadNow(
       String author, String reason, Supervisor supervisor, LoopGroup jobs)
       throws InterruptedException {

@@ -89,6 +89,11 @@ public final class EmbeddedAgent implements AutoCloseable {
     return agent.setup(settings);
   }
 
+  /// See [Agent#requestPoll].
+  public void requestPoll(String host) {
+    agent.requestPoll(host);
+  }
+
   /// See [Agent#refresh].
   public void refresh(String host) {
     agent.refresh(host);

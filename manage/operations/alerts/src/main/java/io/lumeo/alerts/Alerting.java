@@ -254,7 +254,7 @@ public final class Alerting {
     return Evaluator.known(memory.state(), store.withSilences(setup.settings()), clock.instant());
   }
 
-  /// The status of everything, by the alerts that fire.
+  /// The status of everything, as of the last evaluation.
   public StatusBoard statuses() {
     return new StatusBoard(setup.settings().rules(), known());
   }

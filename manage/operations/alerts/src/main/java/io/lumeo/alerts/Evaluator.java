@@ -3,6 +3,7 @@ package io.lumeo.alerts;
 import io.lumeo.alerts.Alert.Announcement;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Trouble;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -73,7 +74,8 @@ public final class Evaluator {
       Function<String, Optional<Advisor>> advisors,
       AlertSettings settings,
       Instant now) {
-    return new Evaluator(settings, now).evaluate(previous, observations, new Remedies(advisors));
+    return new Evaluator(settings, now)
+        .evaluate(previous, observations, new Remedies(advisors, settings.rules()));
   }
 
   /// All that holds now, without hold times, memory or silences: the doctor's evaluation. What a
@@ -86,7 +88,8 @@ public final class Evaluator {
         new Evaluator(AlertSettings.defaults().withRules(atOnce).withShells(shells), now);
     var alerts =
         evaluator
-            .evaluate(AlertState.empty(), observations, new Remedies(_ -> Optional.of(advisor)))
+            .evaluate(
+                AlertState.empty(), observations, new Remedies(_ -> Optional.of(advisor), rules))
             .state()
             .alerts();
     var leading = Set.copyOf(evaluator.leading(alerts));
@@ -117,13 +120,34 @@ public final class Evaluator {
   }
 
   private KnownAlert known(Alert alert) {
-    var notice = notice(Notice.Kind.STILL_FIRING, alert, severity(alert));
+    var current = currentSeverity(alert);
+    var severity =
+        current.filter(_ -> alert.phase() == Alert.Phase.PENDING).orElseGet(() -> severity(alert));
+    var notice = notice(Notice.Kind.STILL_FIRING, alert, severity);
     return new KnownAlert(
         alert,
-        notice.severity(),
+        severity,
+        current.map(Status::of).orElse(Status.OK),
         notice.text(),
         alert.phase() == Alert.Phase.FIRING ? notice.begunAt() : alert.changedAt(),
         silence(alert, notice.severity()));
+  }
+
+  /// The severity of an alert's condition at the last evaluation; empty if it did not hold.
+  private Optional<Severity> currentSeverity(Alert alert) {
+    var rule = Objects.requireNonNull(rules.get(alert.rule()));
+    int reached = rule.reached(alert.labels(), alert.value(), -1);
+    boolean holds =
+        switch (alert.phase()) {
+          case RESOLVED -> false;
+          // Every agent starts without measurements.
+          case PENDING -> rule.trouble() != Trouble.METRIC_ABSENT;
+          // An alert that falls although its value has not is no longer observed at all.
+          case FIRING -> alert.fallingSince() == null || reached < alert.level();
+        };
+    return holds && reached >= 0
+        ? Optional.of(rule.severity(alert.labels(), reached))
+        : Optional.empty();
   }
 
   private Evaluation evaluate(AlertState previous, List<Observation> all, Remedies remedies) {

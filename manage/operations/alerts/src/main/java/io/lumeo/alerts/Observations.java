@@ -249,7 +249,7 @@ public final class Observations {
   /// trouble.
   private String state(Pool pool) {
     return switch (pool.health().state()) {
-      case OK, UNKNOWN -> "rw";
+      case OK, UNKNOWN, WARNING -> "rw";
       case DEGRADED -> {
         var parent = pool.parent();
         yield pool.metadata() == null || (parent != null && missingDevices(parent) > 0)

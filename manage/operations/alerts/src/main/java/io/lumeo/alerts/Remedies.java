@@ -21,8 +21,9 @@ final class Remedies {
   private final Function<String, Optional<Advisor>> advisors;
   private final Map<String, Optional<Advisor>> byHost = new HashMap<>();
 
-  Remedies(Function<String, Optional<Advisor>> advisors) {
-    this.advisors = advisors;
+  Remedies(Function<String, Optional<Advisor>> advisors, List<Rule> rules) {
+    this.advisors =
+        host -> advisors.apply(host).map(it -> it.withUsageLimits(Rules.usageLimits(rules)));
   }
 
   /// What its driver calls the pool that an alert is about; what it was before if that is unknown

@@ -16,6 +16,7 @@ import io.lumeo.alerts.Rule.Step;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Trouble;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -45,6 +46,17 @@ public final class Rules {
   /// Every rule, with its defaults, in the order that they are listed to people.
   public static List<Rule> defaults() {
     return ALL;
+  }
+
+  /// The used share at which each rule on a ratio first fires, for [io.lumeo.storage.Advisor].
+  public static Map<Trouble, Double> usageLimits(List<Rule> rules) {
+    var limits = new EnumMap<Trouble, Double>(Trouble.class);
+    for (var rule : rules) {
+      if (rule.quantity() == Quantity.RATIO) {
+        limits.put(rule.trouble(), rule.usedShare(rule.steps().getFirst()));
+      }
+    }
+    return limits;
   }
 
   /// The row of a trouble.

@@ -2,8 +2,7 @@ package io.lumeo.alerts;
 
 import io.lumeo.storage.Health;
 
-/// The state that is shown of a system, pool or volume: that of its worst alert. From best to
-/// worst.
+/// The displayed state of a system, pool or volume, from best to worst. See [StatusBoard].
 public enum Status {
   OK,
   WARNING,
@@ -22,7 +21,7 @@ public enum Status {
   public static Status of(Health health) {
     return switch (health.state()) {
       case OK, UNKNOWN -> OK;
-      case DEGRADED -> WARNING;
+      case WARNING, DEGRADED -> WARNING;
       case OUT_OF_SPACE, READ_ONLY, INVALID, FAILED -> CRITICAL;
     };
   }

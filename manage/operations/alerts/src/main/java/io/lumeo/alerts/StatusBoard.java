@@ -1,29 +1,37 @@
 package io.lumeo.alerts;
 
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Volume;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// The [Status] of every system, pool and volume at one moment, and the thresholds in force.
-/// Silenced alerts count: a silence stops messages, not the trouble.
+///
+/// A status is the worst of the health that the driver reports, a pool's usage, and the conditions
+/// of alerts that hold now. Hold times delay notifications only. Silenced alerts count: a silence
+/// stops messages, not the trouble.
 public final class StatusBoard {
   private final List<Rule> rules;
   private final Map<String, Status> systems = new HashMap<>();
   private final Map<List<String>, Status> subjects = new HashMap<>();
+
+  /// The state of one pool or volume, with its name and the reason.
+  public record Condition(Status status, String object, String reason) {}
 
   /// @param rules those in force
   public StatusBoard(List<Rule> rules, List<KnownAlert> alerts) {
     this.rules = List.copyOf(rules);
     for (var known : alerts) {
       var alert = known.alert();
-      if (alert.phase() == Alert.Phase.FIRING) {
-        var status = Status.of(known.severity());
-        systems.merge(alert.system(), status, Status::or);
-        subjects.merge(List.of(alert.system(), alert.subject()), status, Status::or);
-      }
+      systems.merge(alert.system(), known.status(), Status::or);
+      subjects.merge(List.of(alert.system(), alert.subject()), known.status(), Status::or);
     }
   }
 
@@ -33,13 +41,18 @@ public final class StatusBoard {
   }
 
   /// Of a system and all that is in it.
+  public Status of(Inventory inventory) {
+    return unreported(inventory).map(Condition::status).orElse(of(inventory.system()));
+  }
+
+  /// Of the alerts of a system.
   public Status of(String system) {
     return systems.getOrDefault(system, Status.OK);
   }
 
   /// Of a pool itself, without its volumes.
   public Status of(String system, Pool pool) {
-    return of(system, pool.uuid()).or(Status.of(pool.health()));
+    return of(system, pool.uuid()).or(Status.of(pool.health())).or(usage(pool));
   }
 
   /// Of a volume and its file system.
@@ -49,6 +62,36 @@ public final class StatusBoard {
 
   private Status of(String system, String uuid) {
     return subjects.getOrDefault(List.of(system, uuid), Status.OK);
+  }
+
+  /// The worst condition in an inventory, if no alert of its system reports one as bad yet.
+  public Optional<Condition> unreported(Inventory inventory) {
+    var found = new ArrayList<Condition>();
+    for (var pool : inventory.pools()) {
+      var name = inventory.nameOf(pool);
+      found.add(new Condition(Status.of(pool.health()), name, pool.health().problem()));
+      found.add(new Condition(usage(pool), name, "its usage is above the threshold"));
+    }
+    for (var volume : inventory.volumes()) {
+      var health = volume.health();
+      if (!health.isOk() && !NameResolver.isTrashed(volume)) {
+        found.add(new Condition(Status.of(health), inventory.nameOf(volume), health.problem()));
+      }
+    }
+    return found.stream()
+        .max(Comparator.comparing(Condition::status))
+        .filter(worst -> worst.status().compareTo(of(inventory.system())) > 0);
+  }
+
+  /// Of a pool's data and metadata usage alone.
+  public Status usage(Pool pool) {
+    if (!pool.isThin()) {
+      return Status.OK;
+    }
+    var metadata = pool.metadata();
+    return poolData()
+        .status(pool.data().ratio())
+        .or(metadata == null ? Status.OK : poolMetadata().status(metadata.ratio()));
   }
 
   /// Of the data of a pool that hands out space as it is written.

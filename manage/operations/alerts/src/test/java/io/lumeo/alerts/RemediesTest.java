@@ -63,7 +63,7 @@ class RemediesTest {
             : inventory.pool(name.isEmpty() ? "vg0" : name).orElseThrow().uuid();
 
     assertThat(
-            new Remedies(RemediesTest::advisor)
+            new Remedies(RemediesTest::advisor, Rules.defaults())
                 .of(
                     Stream.of(Trouble.values())
                         .filter(any -> any.ruleName().equals(rule))

@@ -74,7 +74,7 @@ record InventoryChecks(Advisor advisor, Symptoms symptoms) {
   private void health(Volume volume) {
     var reason = volume.health().problem();
     switch (volume.health().state()) {
-      case OK, UNKNOWN -> {}
+      case OK, UNKNOWN, WARNING -> {}
       case DEGRADED -> symptoms.add(Trouble.VOLUME_DEGRADED, volume, reason, List.of());
       case OUT_OF_SPACE, READ_ONLY, INVALID, FAILED ->
           symptoms.add(

@@ -212,14 +212,14 @@ class DoctorTest {
             "vg/pool",
             host -> host.poolData(0.80),
             "80 % full",
-            "lumeo pool extend vg/pool --data 48G"),
+            "lumeo pool extend vg/pool --data 50416M"),
         row(
             Trouble.POOL_DATA_FULL,
             CRITICAL,
             "vg/pool",
             host -> host.poolData(0.95),
             "95 % full",
-            "lumeo pool extend vg/pool --data 48G"),
+            "lumeo pool extend vg/pool --data 59868M"),
         row(
             Trouble.POOL_METADATA_FULL,
             WARNING,
@@ -352,7 +352,7 @@ class DoctorTest {
             "vg/old",
             host -> host.classic("old", 0.95),
             "used 95 %",
-            "lumeo lvm snapshot extend vg/old 1232M"),
+            "lumeo lvm snapshot extend vg/old 1500M"),
         row(
             Trouble.SNAPSHOT_NOT_EXTENDED,
             INFO,

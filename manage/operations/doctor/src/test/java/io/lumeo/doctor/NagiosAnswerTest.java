@@ -111,7 +111,7 @@ class NagiosAnswerTest {
     assertThat(examined.findings())
         .flatExtracting(SampleHost::changes)
         .containsExactly(
-            "lumeo pool extend mine --metadata 256M", "lumeo pool extend mine --data 48G");
+            "lumeo pool extend mine --metadata 256M", "lumeo pool extend mine --data 51883M");
     assertThat(examined.gauges())
         .extracting(Gauge::label)
         .containsExactly("mine data", "mine metadata");

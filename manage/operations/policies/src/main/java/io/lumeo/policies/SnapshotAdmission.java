@@ -74,7 +74,7 @@ public final class SnapshotAdmission {
 
   private static boolean blocksChanges(Health health) {
     return switch (health.state()) {
-      case OK, UNKNOWN, DEGRADED -> false;
+      case OK, UNKNOWN, WARNING, DEGRADED -> false;
       case OUT_OF_SPACE, READ_ONLY, INVALID, FAILED -> true;
     };
   }

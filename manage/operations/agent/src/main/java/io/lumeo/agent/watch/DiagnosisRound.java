@@ -7,6 +7,7 @@ import io.lumeo.agent.PollResult;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.alerts.Observation;
 import io.lumeo.alerts.Observations;
+import io.lumeo.alerts.Status;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.doctor.Doctor;
 import io.lumeo.policies.GrowthRule;
@@ -15,8 +16,10 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Symptom;
+import io.lumeo.storage.Volume;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,9 +27,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/// Runs the doctor's checks on each host for the alerts: every quarter of an hour, and when one of
-/// its pools becomes degraded or stops being so. Safe for use by several threads.
+/// Runs the doctor's checks on each host for the alerts: every quarter of an hour, and when its
+/// health changes. A system that is cheap to ask is checked at the poll interval. Safe for use by
+/// several threads.
 final class DiagnosisRound implements PeriodicJob {
   private static final System.Logger LOG = System.getLogger(DiagnosisRound.class.getName());
   private static final Duration EVERY = Duration.ofMinutes(15);
@@ -39,8 +44,8 @@ final class DiagnosisRound implements PeriodicJob {
   private final Map<String, Instant> due = new ConcurrentHashMap<>();
   private final Map<String, List<Observation>> found = new ConcurrentHashMap<>();
 
-  /// What was wrong with the degraded pools of each host in the last round.
-  private final Map<String, List<Health>> degraded = new ConcurrentHashMap<>();
+  /// What was wrong with the pools and volumes of each host in the last round.
+  private final Map<String, List<Health>> unhealthy = new ConcurrentHashMap<>();
 
   DiagnosisRound(Monitors monitors, Supplier<Configuration> configuration) {
     this.monitors = monitors;
@@ -52,33 +57,39 @@ final class DiagnosisRound implements PeriodicJob {
     return "checks";
   }
 
-  /// The first check waits too: an agent that starts has more urgent work.
+  /// An expensive first check waits a minute: an agent that starts has more urgent work.
   @Override
   public Instant perform(Instant now) {
     var hosts = monitors.watched();
     due.keySet().retainAll(hosts.stream().map(HostStatus::host).toList());
     found.keySet().retainAll(due.keySet());
-    degraded.keySet().retainAll(due.keySet());
+    unhealthy.keySet().retainAll(due.keySet());
     for (var host : hosts) {
-      var at = due.computeIfAbsent(host.host(), _ -> now.plus(EVERY));
+      var at = due.computeIfAbsent(host.host(), _ -> now.plus(AGAIN));
       boolean wasClockSetBack = at.isAfter(now.plus(EVERY));
-      if (host.isReachable() && (hasHealthChanged(host) || !at.isAfter(now) || wasClockSetBack)) {
+      if (host.isReachable()
+          && (hasHealthChanged(host)
+              || !at.isAfter(now)
+              || wasClockSetBack
+              || host.look().host().system().isInventoryCheap())) {
         check(host.look().host(), now);
       }
     }
-    return now.plus(AGAIN);
+    return now.plus(Collections.min(List.of(AGAIN, configuration.get().monitors().pollInterval())));
   }
 
   private boolean hasHealthChanged(HostStatus host) {
     if (!(host.look() instanceof PollResult.Seen seen)) {
       return false;
     }
+    var inventory = seen.inventory().withUsage(seen.usage());
     var now =
-        seen.inventory().withUsage(seen.usage()).pools().stream()
-            .map(Pool::health)
-            .filter(health -> health.state() == Health.State.DEGRADED)
+        Stream.concat(
+                inventory.pools().stream().map(Pool::health),
+                inventory.volumes().stream().map(Volume::health))
+            .filter(health -> Status.of(health) != Status.OK)
             .toList();
-    return !now.equals(Objects.requireNonNullElse(degraded.put(host.host(), now), List.of()));
+    return !now.equals(Objects.requireNonNullElse(unhealthy.put(host.host(), now), List.of()));
   }
 
   /// What the last check of a host found.

@@ -83,8 +83,11 @@ public record UsageForecast(
 
   /// What makes room, as commands that the planner has accepted or as sentences.
   ///
-  /// @param advisor for the inventory that this was foreseen from
-  public List<Advice> remedies(Advisor advisor) {
+  /// @param base for the inventory that this was foreseen from
+  public List<Advice> remedies(Advisor base) {
+    var trouble = WARNED_BY.get(what);
+    var advisor =
+        trouble == null ? base : base.withUsageLimits(Map.of(trouble, levels.getFirst().share()));
     var inventory = advisor.inventory();
     var pool = inventory.pool(uuid);
     var volume = inventory.volume(uuid);

@@ -243,7 +243,7 @@ public final class Watch implements Monitoring {
     return configuration.get().commandOptions();
   }
 
-  /// The status of everything, by the alerts that fire.
+  /// The status of everything, as of the last evaluation.
   public StatusBoard statuses() {
     return alerting.statuses();
   }

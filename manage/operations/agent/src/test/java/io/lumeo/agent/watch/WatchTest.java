@@ -145,6 +145,38 @@ class WatchTest {
   }
 
   @Test
+  void theStatusDoesNotWaitForAnAlertToFireOrToResolve() throws IOException, InterruptedException {
+    try (var station = station(TOLD)) {
+      var host = Fleet.host("db1");
+      station.silent.add(host);
+      station.poll();
+      assertThat(station.told()).isEmpty();
+      assertThat(station.watch.statuses().overall()).isEqualTo(Status.CRITICAL);
+      station.polls(10);
+      assertThat(station.told()).hasSize(1);
+      station.silent.clear();
+      station.hosts.add(host);
+      station.poll();
+      assertThat(station.told()).isEmpty();
+      assertThat(station.watch.statuses().overall()).isEqualTo(Status.OK);
+    }
+  }
+
+  @Test
+  void theAdvisedSizeIsBelowTheConfiguredThreshold() throws IOException, InterruptedException {
+    try (var station =
+        station(
+            Station.CHANNEL
+                + "alerts: {channels: [team], rules: {pool-data-full: {warning: 55%}}}\n")) {
+      var host = Fleet.host("db1");
+      host.poolUsedBytes = 99 * Fleet.GIB;
+      station.hosts.add(host);
+      station.poll();
+      assertThat(station.told().toString()).contains("--data 198G");
+    }
+  }
+
+  @Test
   void anExtensionIsToldOnce() throws IOException, InterruptedException {
     try (var station = station(TOLD)) {
       var host = Fleet.host("db1");
