@@ -9,6 +9,7 @@ import io.lumeo.storage.Records;
 import io.lumeo.storage.Sha256;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageFailure.Damaged;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
@@ -100,20 +101,57 @@ public final class Bucket {
     return new BucketContents(name(), kept, trash, unreadable);
   }
 
-  /// Reads all of a copy and checks its sums.
+  /// Finds a copy, as [BucketContents#find] does, and verifies it.
   ///
-  /// @throws CommandFailed naming the first object that is missing or damaged
-  public void verify(StoredCopy copy, Progress progress) throws StorageFailure {
+  /// @throws Damaged also if it cannot be found while a manifest is damaged, which may be its own
+  public StoredCopy verify(String name, Progress progress) throws StorageFailure {
+    var contents = contents();
+    StoredCopy copy;
+    try {
+      copy = contents.find(name);
+    } catch (NotFound | Refused notFound) {
+      for (var id : contents.unreadable().keySet()) {
+        var _ = manifest(id); // throws the reason
+      }
+      throw notFound;
+    }
+    verify(copy, progress);
+    return copy;
+  }
+
+  /// Reads all of a copy and verifies its checksums. Every damaged chunk is marked for repair.
+  ///
+  /// @throws Damaged naming the first object that is missing or damaged
+  void verify(StoredCopy copy, Progress progress) throws StorageFailure {
     var manifest = copy.manifest();
     var done = new AtomicLong();
+    var damage = new ArrayList<Damaged>();
     try (var requests = new Requests(progress)) {
       for (var chunk : chunks(manifest)) {
         requests.submit(() -> {
-          int length = content(chunk, manifest).length;
-          return () -> progress.report("verify", done.addAndGet(length), manifest.dataBytes());
+          try {
+            int length = content(chunk, manifest).length;
+            return () -> progress.report("verify", done.addAndGet(length), manifest.dataBytes());
+          } catch (Damaged found) {
+            return () -> damage.add(found);
+          }
         });
       }
       requests.finish();
+    } catch (StorageFailure.Cancelled _) {
+      throw new StorageFailure.Cancelled(
+          "the verification of %s was interrupted and has no result; run it again"
+              .formatted(manifest.name()));
+    }
+    if (!damage.isEmpty()) {
+      throw new Damaged(
+          "%d of %d chunks of %s are damaged: %s"
+              .formatted(
+                  damage.size(),
+                  manifest.chunks(),
+                  manifest.name(),
+                  damage.getFirst().getMessage()),
+          damage.getFirst());
     }
   }
 
@@ -195,6 +233,11 @@ public final class Bucket {
         });
       }
       requests.finish();
+      for (var checksum : damage().list()) {
+        if (garbage.containsKey(checksum) || ids.containsAll(manifests)) {
+          damage().clear(checksum);
+        }
+      }
       return freed;
     }
   }
@@ -209,6 +252,10 @@ public final class Bucket {
     bySum(store.list(CHUNKS), CHUNKS, "")
         .forEach((sum, object) -> sizes.put(sum, Math.max(0, object.sizeBytes())));
     return sizes;
+  }
+
+  DamageMarkers damage() {
+    return new DamageMarkers(store, CHUNKS);
   }
 
   void putChunk(String sum, byte[] content) throws StorageFailure {
@@ -227,7 +274,8 @@ public final class Bucket {
   List<Chunk> chunks(Manifest manifest) throws StorageFailure {
     var key = CHUNKS + manifest.index();
     long size = manifest.sizeBytes();
-    return ChunkIndex.decode(exactly(key, manifest.chunks() * ChunkIndex.ENTRY_BYTES), size)
+    return ChunkIndex.decode(
+            damage().read(manifest.index(), manifest.chunks() * ChunkIndex.ENTRY_BYTES), size)
         .filter(chunks ->
             chunks.stream().mapToLong(chunk -> chunk.lengthBytes(size)).sum()
                 == manifest.dataBytes())
@@ -235,7 +283,7 @@ public final class Bucket {
   }
 
   byte[] content(Chunk chunk, Manifest manifest) throws StorageFailure {
-    return exactly(CHUNKS + chunk.sum(), chunk.lengthBytes(manifest.sizeBytes()));
+    return damage().read(chunk.sum(), chunk.lengthBytes(manifest.sizeBytes()));
   }
 
   private Map<String, Long> unreferenced(BucketContents contents, Set<String> deleted)
@@ -296,14 +344,6 @@ public final class Bucket {
     }
   }
 
-  private byte[] exactly(String key, int lengthBytes) throws StorageFailure {
-    var content = checked(key, lengthBytes);
-    if (content.length != lengthBytes) {
-      throw damaged(key, "is too short");
-    }
-    return content;
-  }
-
   private byte[] checked(String key, int maxBytes) throws StorageFailure {
     var content = store.get(key, maxBytes).orElseThrow(() -> damaged(key, "is missing"));
     if (!key.endsWith("/" + Sha256.hex(content))) {
@@ -312,8 +352,8 @@ public final class Bucket {
     return content;
   }
 
-  private CommandFailed damaged(String key, String how) {
-    return new CommandFailed(
+  private Damaged damaged(String key, String how) {
+    return new Damaged(
         "%s/%s %s; to mend it, remove that object if it is there and copy the snapshot again"
             .formatted(name(), key, how));
   }

@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
@@ -24,6 +25,7 @@ public final class BucketFolders {
   private static final String PIECES = "pieces/";
 
   private final ObjectStore store;
+  private final DamageMarkers damage;
   private final InstantSource clock;
   private final RandomGenerator random;
 
@@ -33,6 +35,7 @@ public final class BucketFolders {
   /// @param random names locks
   public BucketFolders(ObjectStore store, InstantSource clock, RandomGenerator random) {
     this.store = store;
+    this.damage = new DamageMarkers(store, PIECES);
     this.clock = clock;
     this.random = random;
   }
@@ -56,13 +59,9 @@ public final class BucketFolders {
 
   /// The proved content of a piece.
   ///
-  /// @throws CommandFailed if it is missing or damaged
+  /// @throws CommandFailed if it is missing or damaged; the next upload then sends it again
   public byte[] read(Piece piece) throws StorageFailure {
-    var key = PIECES + piece.sum();
-    return store
-        .get(key, piece.sizeBytes())
-        .filter(bytes -> bytes.length == piece.sizeBytes() && Sha256.hex(bytes).equals(piece.sum()))
-        .orElseThrow(() -> damaged(key));
+    return damage.read(piece.sum(), piece.sizeBytes());
   }
 
   /// The size of each piece that is stored, by its sum. None is read.
@@ -84,7 +83,7 @@ public final class BucketFolders {
   public Upload begin(Progress progress) throws StorageFailure {
     var lock = BucketLock.take(store, BucketLock.Kind.COPY, clock, random);
     try {
-      return new Upload(lock, storedPieces(), new Requests(progress));
+      return new Upload(lock, storedPieces(), damage.list(), new Requests(progress));
     } catch (StorageFailure failure) {
       try (lock) {
         throw failure;
@@ -123,6 +122,11 @@ public final class BucketFolders {
         });
       }
       requests.finish();
+      for (var checksum : damage.list()) {
+        if (garbage.contains(checksum)) {
+          damage.clear(checksum);
+        }
+      }
     }
   }
 
@@ -138,10 +142,14 @@ public final class BucketFolders {
   public final class Upload implements AutoCloseable {
     private final BucketLock lock;
     private final Map<String, Long> stored;
+    private final Set<String> damaged;
     private final Requests requests;
     private final TreeMap<String, List<Piece>> files = new TreeMap<>();
 
-    private Upload(BucketLock lock, Map<String, Long> stored, Requests requests) {
+    private Upload(
+        BucketLock lock, Map<String, Long> stored, Set<String> damaged, Requests requests) {
+      stored.keySet().removeAll(damaged);
+      this.damaged = damaged;
       this.lock = lock;
       this.stored = stored;
       this.requests = requests;
@@ -157,6 +165,9 @@ public final class BucketFolders {
         stored.put(piece.sum(), (long) content.length);
         requests.submit(() -> {
           store.put(PIECES + piece.sum(), content);
+          if (damaged.contains(piece.sum())) {
+            damage.clear(piece.sum());
+          }
           return () -> {};
         });
       }

@@ -23,7 +23,7 @@ public interface ObjectStore {
 
   /// The content of an object; empty if there is none.
   ///
-  /// @throws StorageFailure.CommandFailed if it is larger than `maxBytes`
+  /// @throws StorageFailure.Damaged if it is larger than `maxBytes`
   Optional<byte[]> get(String key, int maxBytes) throws StorageFailure;
 
   /// All objects whose keys begin with `prefix`.

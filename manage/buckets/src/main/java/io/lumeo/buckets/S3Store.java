@@ -322,7 +322,7 @@ public final class S3Store implements ObjectStore, AutoCloseable {
   }
 
   private static CommandFailed tooLarge(URI url) {
-    return new CommandFailed(
+    return new StorageFailure.Damaged(
         "%s is larger than Lumeo has written it; find out who else writes there".formatted(url));
   }
 }

@@ -2,6 +2,7 @@ package io.lumeo.buckets;
 
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Extent;
+import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
@@ -29,9 +30,9 @@ import java.util.TreeMap;
 
 /// Copies one snapshot of any storage system into a bucket. For one thread.
 ///
-/// Only chunks that the bucket lacks are sent, which also resumes a stopped copy and mends one that
-/// has lost a chunk. If the system still has a snapshot that was copied there, only the slots that
-/// differ from it are read. Nothing on the system is changed.
+/// Only chunks that the bucket lacks or has [marked as damaged][DamageMarkers] are sent, which also
+/// resumes a stopped copy. If the system still has a snapshot that was copied there, only the slots
+/// that differ from it are read. Nothing on the system is changed.
 public final class SnapshotUpload {
   private static final byte[] ZEROES = new byte[Chunk.BLOCK_BYTES];
 
@@ -65,7 +66,7 @@ public final class SnapshotUpload {
 
   /// How many bytes would be read; at most these are sent. Nothing is changed.
   public long rehearse() throws StorageFailure {
-    return bytes(work(bucket.storedChunks()));
+    return bytes(work(intactChunks(bucket.damage().list())));
   }
 
   /// Makes the copy.
@@ -75,21 +76,60 @@ public final class SnapshotUpload {
   public Uploaded copy(String name, Progress progress) throws StorageFailure {
     try (var lock = bucket.lock(BucketLock.Kind.COPY);
         var requests = new Requests(progress)) {
-      var stored = bucket.storedChunks();
-      var work = work(stored);
-      var sender = new Sender(lock, requests, progress, stored, work);
-      for (var batch : Chunk.batches(work.unread().entrySet())) {
-        sender.send(batch);
-      }
-      requests.finish();
+      var damaged = bucket.damage().list();
+      var stored = intactChunks(damaged);
+      var sender = new Sender(lock, requests, progress, stored, work(stored));
+      var index = sender.sendAll();
       var chunks = sender.chunks.values();
-      var index = ChunkIndex.encode(chunks);
-      var manifest = manifest(name, chunks, Sha256.hex(index));
-      bucket.putChunk(manifest.index(), index);
+      var manifest = manifest(name, chunks, index);
       lock.renew();
       var copy = bucket.putManifest(manifest);
       lock.renew(); // no deletion has begun before the manifest was there
+      if (!stored.keySet().containsAll(damaged)) {
+        repairOtherCopies(sender);
+      }
+      for (var checksum : damaged) {
+        if (stored.containsKey(checksum)) {
+          bucket.damage().clear(checksum);
+        }
+      }
       return new Uploaded(copy, sender.readBytes, sender.sentBytes);
+    }
+  }
+
+  private Map<String, Long> intactChunks(Set<String> damaged) throws StorageFailure {
+    var stored = bucket.storedChunks();
+    stored.keySet().removeAll(damaged);
+    return stored;
+  }
+
+  /// Sends the damaged chunks that only other snapshots of the volume have, and counts them in
+  /// `main`.
+  private void repairOtherCopies(Sender main) throws StorageFailure {
+    for (var copy : bucket.contents().copies()) {
+      var manifest = copy.manifest();
+      var other =
+          inventory
+              .volume(manifest.snapshotUuid())
+              .filter(was -> isBase(was, manifest) && was.health().state() != Health.State.INVALID);
+      if (other.isPresent() && !isIntact(manifest, main.stored)) {
+        var upload = new SnapshotUpload(source, inventory, other.get(), bucket);
+        var sender =
+            upload
+            .new Sender(
+                main.lock, main.requests, main.progress, main.stored, upload.work(main.stored));
+        sender.sendAll();
+        main.readBytes += sender.readBytes;
+        main.sentBytes += sender.sentBytes;
+      }
+    }
+  }
+
+  private boolean isIntact(Manifest copy, Map<String, Long> stored) throws StorageFailure {
+    try {
+      return bucket.chunks(copy).stream().allMatch(chunk -> stored.containsKey(chunk.sum()));
+    } catch (StorageFailure.Damaged _) {
+      return false; // its index is damaged
     }
   }
 
@@ -126,16 +166,16 @@ public final class SnapshotUpload {
     return new Work(kept, unread);
   }
 
-  /// Of the copies whose snapshots are still here, this snapshot's or else the closest in time.
+  /// Of the copies whose snapshots are still here, the closest in time. Never this snapshot's own:
+  /// no delta would show that it was made writable and modified since.
   private Optional<Manifest> base() throws StorageFailure {
     var takenAt = SnapshotCopier.takenAt(snapshot);
     return bucket.contents().copies().stream()
         .map(StoredCopy::manifest)
         .filter(copy ->
             inventory.volume(copy.snapshotUuid()).filter(was -> isBase(was, copy)).isPresent())
-        .min(
-            Comparator.comparing((Manifest copy) -> !copy.snapshotUuid().equals(snapshot.uuid()))
-                .thenComparing(copy -> Duration.between(copy.takenAt(), takenAt).abs()));
+        .filter(copy -> !copy.snapshotUuid().equals(snapshot.uuid()))
+        .min(Comparator.comparing(copy -> Duration.between(copy.takenAt(), takenAt).abs()));
   }
 
   private boolean isBase(Volume was, Manifest copy) {
@@ -150,11 +190,10 @@ public final class SnapshotUpload {
   /// The slots that may differ, with all from the one in which a smaller base ends.
   private Set<Long> changedSince(Manifest base, NavigableSet<Long> mapped) throws StorageFailure {
     var changed = new HashSet<Long>();
-    if (!base.snapshotUuid().equals(snapshot.uuid())) {
-      var delta = source.delta(snapshot.uuid(), base.snapshotUuid());
-      changed.addAll(Chunk.blocksOf(delta.written()).keySet());
-      changed.addAll(Chunk.blocksOf(delta.emptied()).keySet());
-    }
+
+    var delta = source.delta(snapshot.uuid(), base.snapshotUuid());
+    changed.addAll(Chunk.blocksOf(delta.written()).keySet());
+    changed.addAll(Chunk.blocksOf(delta.emptied()).keySet());
     if (base.sizeBytes() < snapshot.sizeBytes()) {
       changed.addAll(mapped.tailSet(base.sizeBytes() / Chunk.SLOT_BYTES));
     }
@@ -197,6 +236,7 @@ public final class SnapshotUpload {
     private final Requests requests;
     private final Progress progress;
     private final Map<String, Long> stored;
+    private final Work work;
     private final long totalBytes;
     private final SortedMap<Long, Chunk> chunks = new TreeMap<>();
     private long readBytes;
@@ -212,11 +252,25 @@ public final class SnapshotUpload {
       this.requests = requests;
       this.progress = progress;
       this.stored = stored;
+      this.work = work;
       totalBytes = bytes(work);
       work.kept().forEach(chunk -> chunks.put(chunk.slot(), chunk));
     }
 
-    void send(List<Map.Entry<Long, Long>> slots) throws StorageFailure {
+    /// Sends the chunks and then their index, and returns the checksum of the index.
+    String sendAll() throws StorageFailure {
+      for (var batch : Chunk.batches(work.unread().entrySet())) {
+        send(batch);
+      }
+      requests.finish();
+      var index = ChunkIndex.encode(chunks.values());
+      var checksum = Sha256.hex(index);
+      bucket.putChunk(checksum, index);
+      stored.put(checksum, (long) index.length);
+      return checksum;
+    }
+
+    private void send(List<Map.Entry<Long, Long>> slots) throws StorageFailure {
       var extents = slots.stream().flatMap(slot -> extents(slot).stream()).toList();
       try (var parts =
           source.open(snapshot.uuid(), Extent.tidy(extents, snapshot.sizeBytes()), false)) {

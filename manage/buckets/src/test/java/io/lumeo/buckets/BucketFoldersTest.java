@@ -65,6 +65,10 @@ class BucketFoldersTest {
     }
     assertThatThrownBy(() -> folders.read(piece("monday", 2)))
         .isInstanceOf(StorageFailure.Damaged.class);
+
+    upload("tuesday", 1, 2);
+    assertThat(folders.read(piece("monday", 2))).containsExactly(2);
+    assertThat(objects.keys("damaged/")).isEmpty();
   }
 
   @Test

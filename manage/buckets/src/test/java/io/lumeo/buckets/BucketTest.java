@@ -58,7 +58,7 @@ class BucketTest {
         .isEqualTo(3 * BLOCK);
     var second = upload(tuesday);
     assertThat(second.readBytes()).isEqualTo(3 * BLOCK);
-    assertThat(upload(tuesday)).isEqualTo(new SnapshotUpload.Uploaded(second.copy(), 0, 0));
+    assertThat(upload(tuesday)).isEqualTo(new SnapshotUpload.Uploaded(second.copy(), 3 * BLOCK, 0));
     assertThat(bucket.contents().find("home@latest")).isEqualTo(second.copy());
     assertComesBack(monday, first.copy());
     assertComesBack(tuesday, second.copy());
@@ -168,6 +168,63 @@ class BucketTest {
     assertThatThrownBy(() -> bucket.verify(copy, NONE)).hasMessageContaining(key + " is missing");
     assertThat(upload(monday).sentBytes()).isEqualTo(BLOCK);
     assertComesBack(monday, copy);
+  }
+
+  @Test
+  void theNextBackupRepairsAllKnownDamageAlsoOfEarlierSnapshots() throws StorageFailure {
+    write(0, SLOT, 2 * SLOT, 3 * SLOT);
+    var monday = snapshot("monday");
+    var first = upload(monday).copy();
+    store.put(chunkKey(first, 0), new byte[(int) BLOCK]);
+    store.put(chunkKey(first, 1), new byte[(int) BLOCK]);
+    store.put(chunkKey(first, 2), new byte[(int) BLOCK + 1]);
+    store.delete(chunkKey(first, 3));
+    assertThatThrownBy(() -> bucket.verify("home@monday", NONE))
+        .isInstanceOf(StorageFailure.Damaged.class)
+        .hasMessageContaining("4 of 4 chunks");
+
+    write(SLOT, 3 * SLOT);
+    var tuesday = snapshot("tuesday");
+    var second = upload(tuesday);
+
+    assertThat(second.sentBytes()).isEqualTo(6 * BLOCK);
+    assertComesBack(tuesday, second.copy());
+    assertComesBack(monday, first);
+    assertThat(store.keys("damaged/")).isEmpty();
+  }
+
+  @Test
+  void aDamagedIndexOrManifestIsDamageAndIsRepaired() throws StorageFailure {
+    write(0);
+    var monday = snapshot("monday");
+    var copy = upload(monday).copy();
+    for (var key : List.of("chunks/" + copy.manifest().index(), "copies/" + copy.id())) {
+      store.put(key, new byte[1]);
+      assertThatThrownBy(() -> bucket.verify("home@monday", NONE))
+          .isInstanceOf(StorageFailure.Damaged.class);
+      upload(monday);
+      assertThat(bucket.verify("home@monday", NONE)).isEqualTo(copy);
+    }
+  }
+
+  @Test
+  void damageThatCannotBeRecordedIsStillDamageAndAnInterruptionIsNot() throws StorageFailure {
+    write(0);
+    var copy = upload(snapshot("monday")).copy();
+    store.once(
+        "get " + chunkKey(copy, 0),
+        call -> {
+          throw new StorageFailure.Cancelled(call);
+        });
+    assertThatThrownBy(() -> bucket.verify(copy, NONE))
+        .isInstanceOf(StorageFailure.Cancelled.class);
+    assertThat(store.keys("damaged/")).isEmpty();
+
+    store.put(chunkKey(copy, 0), new byte[(int) BLOCK]);
+    store.once("put damaged/", BucketTest::cut);
+    assertThatThrownBy(() -> bucket.verify(copy, NONE))
+        .isInstanceOf(StorageFailure.Damaged.class)
+        .hasMessageContaining("could not be recorded");
   }
 
   @Test

@@ -2,7 +2,6 @@ package io.lumeo.buckets;
 
 import io.lumeo.buckets.ObjectStore.Listed;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.CommandFailed;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -70,7 +69,7 @@ final class MemoryObjects implements ObjectStore, InstantSource {
     hook.at("get " + key);
     var content = Optional.ofNullable(objects.get(key)).map(one -> one.content().clone());
     if (content.isPresent() && content.get().length > maxBytes) {
-      throw new CommandFailed(key + " is too large");
+      throw new StorageFailure.Damaged(key + " is too large");
     }
     return content;
   }

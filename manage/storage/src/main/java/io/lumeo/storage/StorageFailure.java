@@ -99,8 +99,12 @@ public abstract sealed class StorageFailure extends Exception {
     }
   }
 
-  /// Failed because the pool's metadata is damaged.
+  /// Data or metadata is damaged or missing.
   public static final class Damaged extends CommandFailed {
+    public Damaged(String message) {
+      super(message);
+    }
+
     public Damaged(String message, Throwable cause) {
       super(message, cause);
     }

@@ -95,9 +95,9 @@ final class BucketCommands {
       throws StorageFailure {
     try (var store = session.objectStore(url)) {
       var bucket = session.bucket(store);
-      var copy = bucket.contents().find(name);
+      StoredCopy copy;
       try (var progress = session.transferLine(output)) {
-        bucket.verify(copy, progress);
+        copy = bucket.verify(name, progress);
       }
       var manifest = copy.manifest();
       var said =
