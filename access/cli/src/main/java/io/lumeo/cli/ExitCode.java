@@ -49,11 +49,14 @@ public enum ExitCode {
     return meaning;
   }
 
-  /// The code of several results: the one that all share, else that work remains or that a part
-  /// succeeded.
+  /// The code of several results: the one that all share, else that damage was found, that work
+  /// remains or that a part succeeded.
   public static int overall(List<Integer> codes) {
     if (codes.stream().distinct().count() < 2) {
       return codes.isEmpty() ? OK.code : codes.getFirst();
+    }
+    if (codes.contains(DAMAGED.code)) {
+      return DAMAGED.code;
     }
     if (codes.stream().allMatch(ExitCode::isSuccess)) {
       return WOULD_CHANGE.code;

@@ -11,6 +11,7 @@ import io.lumeo.storage.Words;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /// Runs a file system's checker, and distinguishes damage from what this host cannot verify.
@@ -19,6 +20,14 @@ import java.util.regex.Pattern;
 record FileSystemCheck(
     HostCommands host, PrivateMount mount, DiskContent content, Progress progress) {
   private static final int NOT_INSTALLED = 127;
+
+  /// The exit statuses after SIGHUP, SIGINT, SIGKILL and SIGTERM.
+  private static final Set<Integer> KILLED = Set.of(129, 130, 137, 143);
+
+  /// e2fsck catches signals, and adds this bit to those of its errors so far.
+  private static final int E2FSCK_CANCELLED = 32;
+
+  private static final int E2FSCK_ERRORS = 15;
 
   /// What `e2fsck` and `xfs_repair` say of a file system that newer tools have made.
   private static final Pattern TOO_NEW =
@@ -83,7 +92,13 @@ record FileSystemCheck(
     }
   }
 
-  private Finding judge(CommandResult result) {
+  private Finding judge(CommandResult result) throws StorageFailure.Cancelled {
+    if (KILLED.contains(result.exit())
+        || (checker().equals("e2fsck") && (result.exit() & ~E2FSCK_ERRORS) == E2FSCK_CANCELLED)) {
+      throw new StorageFailure.Cancelled(
+          "%s was interrupted with status %d and has no result; run it again"
+              .formatted(checker(), result.exit()));
+    }
     if (result.succeeded()) {
       return found(Verdict.PASSED, checker() + " finds nothing wrong");
     }

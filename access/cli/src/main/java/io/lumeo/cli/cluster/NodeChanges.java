@@ -120,6 +120,7 @@ record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) 
   int scrub(List<String> named, ScrubAction action) throws StorageFailure, IOException {
     var administration = cluster.administration();
     var nodes = named.isEmpty() ? liveDatanodes() : named;
+    var before = scrubs(nodes);
     for (var node : nodes) {
       cluster.change(
           "node.scrub",
@@ -129,10 +130,19 @@ record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) 
     }
     var scrubs = new Waiting(options, printer).until(() -> scrubs(nodes), NodeChanges::running);
     printer.list(scrubs, ClusterText.SCRUBS);
-    return (scrubs.stream().anyMatch(scrub -> scrub.damagedBlocks() > 0)
-            ? ExitCode.DAMAGED
-            : ExitCode.OK)
-        .code();
+    if (scrubs.stream().anyMatch(scrub -> scrub.damagedBlocks() > 0)) {
+      return ExitCode.DAMAGED.code();
+    }
+    for (int i = 0; action == ScrubAction.START && i < scrubs.size(); i++) {
+      var scrub = scrubs.get(i);
+      var finished = scrub.lastFinished();
+      if (!scrub.running() && (finished == null || finished.equals(before.get(i).lastFinished()))) {
+        throw new StorageFailure.Cancelled(
+            "the scrub of %s was stopped, or the datanode restarted; run it again"
+                .formatted(scrub.node()));
+      }
+    }
+    return ExitCode.OK.code();
   }
 
   private List<String> liveDatanodes() throws StorageFailure {

@@ -49,7 +49,8 @@ public record RunLine(
       case ActionResult.Refused _ -> not(host, object, "refused", result.words(), ExitCode.REFUSED);
       case ActionResult.Unsupported _ ->
           not(host, object, "skipped", result.words(), ExitCode.UNSUPPORTED);
-      case ActionResult.Failed _ -> not(host, object, "failed", result.words(), ExitCode.FAILED);
+      case ActionResult.Failed(var words, _, var cause) ->
+          not(host, object, "failed", words, cause == null ? ExitCode.FAILED : ExitCode.of(cause));
     };
   }
 

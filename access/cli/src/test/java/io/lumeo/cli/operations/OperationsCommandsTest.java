@@ -479,7 +479,7 @@ class OperationsCommandsTest {
     var unknown = lumeo.run("snapshot", "verify", "vg/home-snap", "--sentinel", "/etc/hostname");
     assertThat(unknown.out())
         .containsPattern("here +vg/home@home-snap +failed +.*nothing that Lumeo knows is on it");
-    assertThat(unknown.exitCode()).isEqualTo(5);
+    assertThat(unknown.exitCode()).isEqualTo(14);
     host.find("home-snap").orElseThrow().with("ext4", "");
     assertThat(lumeo.ok("snapshot verify vg/home-snap"))
         .containsPattern("here +vg/home@home-snap +done +.*can be read: \\d+ checks passed");

@@ -6,6 +6,7 @@ import io.lumeo.storage.Plan;
 import io.lumeo.storage.StorageFailure;
 import java.util.List;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /// The result of one action of a run: a change, a hook, a verification.
 public sealed interface ActionResult {
@@ -61,7 +62,20 @@ public sealed interface ActionResult {
   /// It could not be done.
   ///
   /// @param uncertain whether some of it may have been done all the same
-  record Failed(String words, boolean uncertain) implements ActionResult {}
+  /// @param cause where callers must tell kinds of failure apart, such as damage from an
+  ///   interruption; else null
+  record Failed(String words, boolean uncertain, @Nullable StorageFailure cause)
+      implements ActionResult {
+    /// A failure of no particular kind.
+    public Failed(String words, boolean uncertain) {
+      this(words, uncertain, null);
+    }
+
+    /// A failure that has changed nothing, and keeps its kind.
+    public Failed(StorageFailure cause) {
+      this(cause.getMessage(), false, cause);
+    }
+  }
 
   /// Whether it succeeded, or would in a dry run.
   default boolean isGood() {
@@ -83,7 +97,7 @@ public sealed interface ActionResult {
           };
       case Would _ -> AuditResult.DRY_RUN;
       case Refused _, Unsupported _ -> AuditResult.REFUSED;
-      case Failed(_, var uncertain) -> uncertain ? AuditResult.PARTIAL : AuditResult.FAILED;
+      case Failed(_, var uncertain, _) -> uncertain ? AuditResult.PARTIAL : AuditResult.FAILED;
     };
   }
 

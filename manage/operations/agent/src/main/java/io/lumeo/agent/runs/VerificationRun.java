@@ -118,12 +118,25 @@ public final class VerificationRun {
       result = notVerifiable(name, cannotLook.getMessage());
     } catch (StorageFailure | RuntimeException failure) {
       // Whatever a driver throws, the record says that nothing was proven.
-      result = new ActionResult.Failed("%s: %s".formatted(name, failure.getMessage()), false);
+      result =
+          new ActionResult.Failed(
+              "%s: %s".formatted(name, failure.getMessage()),
+              false,
+              failure instanceof StorageFailure known ? known : null);
     } catch (InterruptedException stopped) {
       context.state().recorder().endRead(look, AuditResult.FAILED, name + ": it was interrupted");
       throw stopped;
     } finally {
       context.inspected().remove(uuid);
+    }
+    // The signal that cancels a verification also ends its checkers, whose failure then means
+    // nothing.
+    if (!result.isGood() && progress.isCancelled()) {
+      result =
+          new ActionResult.Failed(
+              new StorageFailure.Cancelled(
+                  "the verification of %s was interrupted and has no result; run it again"
+                      .formatted(name)));
     }
     context.state().recorder().endRead(look, result.auditResult(), result.words());
     return result;
@@ -142,9 +155,9 @@ public final class VerificationRun {
             new Finding("read the manifest", Verdict.NOT_VERIFIABLE, cannotLook.getMessage()));
       } catch (IllegalArgumentException noManifest) {
         return new ActionResult.Failed(
-            "%s: its manifest %s proves nothing: %s"
-                .formatted(name, manifest.get(), noManifest.getMessage()),
-            false);
+            new StorageFailure.Damaged(
+                "%s: its manifest %s proves nothing: %s"
+                    .formatted(name, manifest.get(), noManifest.getMessage())));
       }
     }
     var request = new InspectionRequest(uuid, true, sentinels, sums, List.of(), null);
@@ -215,8 +228,9 @@ public final class VerificationRun {
     return switch (inspection.verdict()) {
       case FAILED ->
           new ActionResult.Failed(
-              "%s cannot be relied on: %s".formatted(name, words(inspection.with(Verdict.FAILED))),
-              false);
+              new StorageFailure.Damaged(
+                  "%s cannot be relied on: %s"
+                      .formatted(name, words(inspection.with(Verdict.FAILED)))));
       case NOT_VERIFIABLE ->
           notVerifiable(name, unchecked.isEmpty() ? "nothing in it could be checked" : unchecked);
       case PASSED -> {
