@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 
 /// Takes a request from the web server, proves who has sent it, and sends the [Router]'s answer.
 final class HttpAdapter implements Http1ConnectionListener {
@@ -34,6 +35,7 @@ final class HttpAdapter implements Http1ConnectionListener {
   private static final ThreadLocal<DataReader> CONNECTION = new ThreadLocal<>();
 
   private final InstantSource clock;
+  private final @Nullable String domain;
   private final AccessKeys keys;
   private final Router router;
   private final ConnectionLimits connections;
@@ -41,8 +43,14 @@ final class HttpAdapter implements Http1ConnectionListener {
   private final Admission admission =
       new Admission(32, 24, Duration.ofSeconds(30), System::nanoTime);
 
-  HttpAdapter(FileStore files, InstantSource clock, ConnectionLimits connections, RequestLog log) {
+  HttpAdapter(
+      FileStore files,
+      @Nullable String domain,
+      InstantSource clock,
+      ConnectionLimits connections,
+      RequestLog log) {
     this.log = log;
+    this.domain = domain;
     this.clock = clock;
     this.keys = new AccessKeys(files, clock);
     this.router = new Router(files, clock);
@@ -117,7 +125,7 @@ final class HttpAdapter implements Http1ConnectionListener {
 
   private Response answer(Request signed, Exchange exchange, LoggedRequest logged)
       throws IOException {
-    var request = signed.hoisted();
+    var request = signed.hoisted().inPathStyle(domain);
     logged.understood(request);
     var signature = Signature.of(signed, clock.instant());
     var issued =

@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// An HTTP request, not yet believed.
 ///
@@ -76,6 +77,22 @@ record Request(
       throw Code.INVALID_ARGUMENT.because("'%s' must be a whole number".formatted(name));
     }
     return text == null ? otherwise : (int) Math.min(Long.parseLong(text), Integer.MAX_VALUE);
+  }
+
+  /// In path style: if the host is `BUCKET.domain`, the bucket is put before the path. The
+  /// signature covers the host, so it covers the bucket either way.
+  ///
+  /// @param domain in lower case; null if virtual-hosted addressing is off
+  Request inPathStyle(@Nullable String domain) throws S3Exception {
+    var host = header("host").orElse("").toLowerCase(Locale.ROOT).replaceFirst("\\.?(:\\d*)?$", "");
+    if (domain == null || !host.endsWith("." + domain)) {
+      return this;
+    }
+    var bucket = host.substring(0, host.length() - domain.length() - 1);
+    if (!Buckets.isName(bucket)) {
+      throw Code.INVALID_BUCKET_NAME.because(Buckets.NAME_RULE);
+    }
+    return new Request(method, "/" + bucket + path, query, headers, body);
   }
 
   /// With the `x-amz-` parameters as headers, which is how a presigned URL carries them.

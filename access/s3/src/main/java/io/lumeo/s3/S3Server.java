@@ -16,8 +16,8 @@ import java.time.InstantSource;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the files of a cluster as the objects of S3, with buckets in the path. It keeps nothing,
-/// so any number of them can stand behind one name.
+/// Serves the files of a cluster as the objects of S3, with buckets in the path or the host name.
+/// It keeps nothing, so any number of them can stand behind one name.
 ///
 /// A request goes from the [HttpAdapter], which has its [Signature] proved, to the [Router]. An
 /// operation gets a path only from [Call], which knows what the key may do, and a body only as a
@@ -34,11 +34,12 @@ public final class S3Server implements AutoCloseable {
 
   private S3Server(
       InetSocketAddress address,
+      @Nullable String domain,
       @Nullable Certificates certificates,
       FileStore files,
       RequestLog log)
       throws IOException {
-    var adapter = new HttpAdapter(files, InstantSource.system(), connections, log);
+    var adapter = new HttpAdapter(files, domain, InstantSource.system(), connections, log);
     // Paths and headers are the client's data here, and are checked as that: the web server would
     // refuse an object that has a Content-Encoding.
     var http =
@@ -67,17 +68,20 @@ public final class S3Server implements AutoCloseable {
 
   /// Starts one.
   ///
+  /// @param domain in lower case: requests to `BUCKET.domain` address that bucket; null for path
+  ///   style only
   /// @param certificates null for plain HTTP
   /// @param files is not closed with the server
   /// @param log is told of each request
   /// @throws StorageException.Busy if it cannot listen there
   public static S3Server start(
       InetSocketAddress address,
+      @Nullable String domain,
       @Nullable Certificates certificates,
       FileStore files,
       RequestLog log)
       throws IOException {
-    var s3 = new S3Server(address, certificates, files, log);
+    var s3 = new S3Server(address, domain, certificates, files, log);
     if (!s3.server.start().isRunning()) {
       s3.close();
       throw new StorageException.Busy(

@@ -52,6 +52,9 @@ record S3Cluster(InProcessCluster nodes, Path certificate) implements Closeable 
         "{\"s3_address\": \"%s:10202\", \"s3_certificate\": \"%s\", \"s3_key\": \"%s\","
             .formatted(address, certificate, key);
     Files.writeString(second, settings + Files.readString(second).substring(1));
+    var first = own.path().resolve("configs/gateway-1.json");
+    Files.writeString(
+        first, "{\"s3_domain\": \"S3.example.test\"," + Files.readString(first).substring(1));
     for (var node : List.of("master-1", "gateway-1")) {
       var file = own.path().resolve("configs/" + node + ".json");
       Files.writeString(file, "{\"log_dir\": \"../logs\"," + Files.readString(file).substring(1));

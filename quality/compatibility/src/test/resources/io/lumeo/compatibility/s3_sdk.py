@@ -6,8 +6,10 @@ import hashlib
 import http.client
 import io
 import os
+import socket
 import time
 import unittest
+import unittest.mock
 import urllib.parse
 import zlib
 
@@ -65,6 +67,32 @@ class S3(unittest.TestCase):
         with self.assertRaises(ClientError) as caught:
             call(**arguments)
         self.assertEqual(code, caught.exception.response["Error"]["Code"])
+
+    def test_the_bucket_may_be_in_the_host_name(self):
+        gateway = urllib.parse.urlsplit(os.environ["HTTP"])
+        domain = f"s3.example.test:{gateway.port}"
+        virtual = boto3.client(
+            "s3", endpoint_url=f"http://{domain}", region_name="anywhere",
+            config=Config(signature_version="s3v4", s3={"addressing_style": "virtual"}))
+        resolve = socket.getaddrinfo
+        self.enterContext(unittest.mock.patch(
+            "socket.getaddrinfo", lambda _, *rest: resolve(gateway.hostname, *rest)))
+        at = {"Bucket": "hosted", "Key": "hosted/a b"}
+        virtual.create_bucket(Bucket="hosted")
+        upload = {**at, "UploadId": virtual.create_multipart_upload(**at)["UploadId"]}
+        tag = virtual.upload_part(**upload, PartNumber=1, Body=b"data")["ETag"]
+        virtual.complete_multipart_upload(
+            **upload, MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": tag}]})
+        virtual.copy_object(Bucket="hosted", Key="copy", CopySource=at)
+        self.assertEqual(b"data", s3.get_object(**at)["Body"].read())
+        listed = virtual.list_objects_v2(Bucket="hosted")["Contents"]
+        self.assertEqual(["copy", "hosted/a b"], [each["Key"] for each in listed])
+        self.assertIn("hosted", [each["Name"] for each in virtual.list_buckets()["Buckets"]])
+
+        path = virtual.generate_presigned_url("get_object", at).split(f"hosted.{domain}")[1]
+        self.assertEqual((200, b"data"), send("GET", path, headers={"Host": f"hosted.{domain}"}))
+        self.assertEqual(403, send("GET", path, headers={"Host": f"other.{domain}"})[0])
+        self.assertEqual(400, send("GET", path, headers={"Host": f"a..b.{domain}"})[0])
 
     def test_a_folder_is_a_bucket(self):
         self.assertIn("folder", [each["Name"] for each in s3.list_buckets()["Buckets"]])

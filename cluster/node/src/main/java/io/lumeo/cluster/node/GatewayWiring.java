@@ -59,7 +59,8 @@ final class GatewayWiring implements NodeReport {
     var files = node.own(new ClusterFiles(fileClient));
     var s3 = role.s3();
     if (s3 != null) {
-      node.own(S3Server.start(s3.address(), s3.certificates(), files, node.requests()));
+      node.own(
+          S3Server.start(s3.address(), s3.domain(), s3.certificates(), files, node.requests()));
     }
     var nbd = serve(gateway, role);
     node.<AutoCloseable>own(nbd::closeForRestart);

@@ -3,13 +3,16 @@ package io.lumeo.cluster.node;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.Certificates;
 import java.net.InetSocketAddress;
+import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Where a gateway serves S3.
 ///
+/// @param domain whose subdomains are buckets, in lower case; null for path style only
 /// @param certificates null for plain HTTP, which is for loopback only
-public record S3Endpoint(InetSocketAddress address, @Nullable Certificates certificates) {
+public record S3Endpoint(
+    InetSocketAddress address, @Nullable String domain, @Nullable Certificates certificates) {
   static Optional<S3Endpoint> read(Keys keys) throws StorageException {
     var address = keys.socketAddress("s3_address");
     var chain = keys.path("s3_certificate");
@@ -22,8 +25,15 @@ public record S3Endpoint(InetSocketAddress address, @Nullable Certificates certi
           "s3_address",
           "is beyond this machine, where all could read what is sent; give 's3_certificate' and 's3_key', or listen on 127.0.0.1");
     }
+    var domain = keys.text("s3_domain").map(it -> it.toLowerCase(Locale.ROOT)).orElse(null);
+    if (domain != null
+        && (address.isEmpty() || !domain.matches("([a-z0-9-]+\\.)*[a-z][a-z0-9-]*"))) {
+      throw keys.wrong(
+          "s3_domain",
+          "must be a DNS name without scheme or port, such as s3.example.com, and needs 's3_address'");
+    }
     var certificates = chain.map(it -> new Certificates(it, key.orElseThrow())).orElse(null);
-    return address.map(it -> new S3Endpoint(it, certificates));
+    return address.map(it -> new S3Endpoint(it, domain, certificates));
   }
 
   /// What clients take as their endpoint.
