@@ -53,7 +53,7 @@ const PAGES: Record<keyof Words['pages'] | 'clusters', (rest: string[]) => React
   snapshots: ([system, id]) => (system && id ? <VolumePage what="snapshots" system={system} id={id} /> : <SnapshotsPage />),
   pools: ([system, id]) => (system && id ? <PoolPage system={system} id={id} /> : <PoolsPage />),
   hosts: ([name]) => (name ? <HostPage name={name} /> : <HostsPage />),
-  clusters: ([name]) => (name ? <ClusterPage system={name} /> : <HostsPage />),
+  clusters: ([name, tab = 'status', prefix = '']) => (name ? <ClusterPage system={name} tab={tab} prefix={prefix} /> : <HostsPage />),
   trash: () => <TrashPage />,
   policies: ([id]) => (id === undefined ? <PoliciesPage /> : <PolicyPage key={id} id={id} />),
   tasks: () => <TasksPage />,

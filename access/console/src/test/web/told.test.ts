@@ -9,6 +9,7 @@ const ALERT: Alert = {
   rule: 'SnapshotFull',
   state: 'firing',
   severity: 'warning',
+  status: 'warning',
   system: 'db1',
   subject: null,
   object: 'vg0/before',

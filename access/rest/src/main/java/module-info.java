@@ -10,6 +10,7 @@ module io.lumeo.rest {
   requires io.lumeo.nbd;
   requires transitive io.lumeo.oidc;
   requires transitive io.lumeo.pools;
+  requires io.lumeo.s3;
   requires transitive io.lumeo.state;
   requires transitive io.lumeo.storage;
   requires io.helidon.webserver;

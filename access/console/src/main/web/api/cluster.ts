@@ -1,3 +1,5 @@
+import type { Role } from './model.ts';
+
 /** What the server answers for the capabilities `nodes` and `explain`. Sizes are in bytes, over all replicas. */
 
 export interface ClusterSpace {
@@ -51,6 +53,35 @@ export interface Cluster {
     waiting: { extents: number; reason: string }[];
   };
   nodes: ClusterNode[];
+}
+
+export interface S3Bucket {
+  name: string;
+  createdAt: string | null;
+  keepsVersions: boolean;
+}
+
+export interface DirectoryPage {
+  /** Full paths, each ending with a slash. */
+  directories: string[];
+  files: { id: string; path: string; sizeBytes: number; modifiedAt: string }[];
+  /** The `after` of the next page. */
+  next: string | null;
+}
+
+export interface AccessKey {
+  name: string;
+  id: string;
+  role: Role;
+  /** Empty for all buckets. */
+  prefixes: string[];
+  expiresAt: string | null;
+  suspended: boolean;
+}
+
+export interface IssuedKey {
+  key: Pick<AccessKey, 'name' | 'id'>;
+  secret: string;
 }
 
 export interface Scrub {

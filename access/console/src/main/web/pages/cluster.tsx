@@ -9,15 +9,17 @@ import { bytes, count, parseBytes } from '../format.ts';
 import { Action } from '../parts/action.tsx';
 import type { Closing } from '../parts/dialog.tsx';
 import { Dialog, Opener, TextField } from '../parts/dialog.tsx';
-import { Line, Loaded, Page, Section } from '../parts/page.tsx';
+import { Empty, Line, Loaded, Page, Section } from '../parts/page.tsx';
 import { Bar, Fact, Facts, State } from '../parts/small.tsx';
 import { changed } from '../parts/work.tsx';
+import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import { statusOf } from '../status.ts';
 import { at, useStorage } from '../storage.ts';
 import { useWords } from '../words/index.ts';
 import { Alerts, useActiveAlerts } from './alerts.tsx';
 import { Nodes } from './nodes.tsx';
+import { AccessKeys, Buckets, Files } from './object-storage.tsx';
 
 /** The names of the systems that consist of nodes. */
 export function useClusters(): string[] {
@@ -30,34 +32,56 @@ interface Of {
   cluster: Cluster;
 }
 
-/** A system of several nodes: what needs a person, its space, what heals, and the nodes. */
-export function ClusterPage({ system }: { system: string }) {
+const TABS = ['status', 'buckets', 'files', 'keys'] as const;
+
+/** @param prefix the directory that the tab of files shows */
+export function ClusterPage({ system, tab, prefix }: { system: string; tab: string; prefix: string }) {
+  const { t } = useWords();
+  const { may } = useSession();
+  const shown = TABS.find((each) => each === tab) ?? 'status';
+  return (
+    <Page title={system} within={{ title: t.pages.hosts, href: '/hosts' }} about={t.cluster.about}>
+      <nav className="parts" aria-label={t.cluster.link(system)}>
+        {TABS.map((each) => (
+          <Link key={each} href={to('clusters', system, each)} aria-current={each === shown ? 'page' : undefined}>
+            {t.objects[each]}
+          </Link>
+        ))}
+      </nav>
+      {shown === 'status' && <ClusterStatus system={system} />}
+      {shown === 'buckets' && <Buckets system={system} />}
+      {shown === 'files' && <Files system={system} prefix={prefix} />}
+      {shown === 'keys' && (may('administrator') ? <AccessKeys system={system} /> : <Empty title={t.settings.forAdministrators} />)}
+    </Page>
+  );
+}
+
+/** What needs a person, the space, what heals, and the nodes. */
+function ClusterStatus({ system }: { system: string }) {
   const { t } = useWords();
   const state = usePolled<Cluster>(at(system, 'cluster'));
   const alerts = useActiveAlerts().filter((alert) => alert.system === system);
   const thresholds = useStorage('pools', system).data?.[0]?.thresholds ?? null;
   const ofNodes = { system, alerts, thresholds };
   return (
-    <Page title={system} within={{ title: t.pages.hosts, href: '/hosts' }} about={t.cluster.about}>
-      <Loaded of={state}>
-        {(cluster) => (
-          <>
-            <Attention cluster={cluster} alerts={alerts} />
-            <div className="two">
-              <Space cluster={cluster} thresholds={thresholds} />
-              <Healing system={system} cluster={cluster} />
-            </div>
-            {zonesOf(cluster.nodes).map(([zone, nodes]) => (
-              <Nodes key={zone} title={zone ? t.cluster.datanodesIn(zone) : t.cluster.datanodes} nodes={nodes} {...ofNodes} />
-            ))}
-            <div className="two">
-              <Nodes title={t.cluster.masters} nodes={cluster.nodes.filter(({ role }) => role === 'master')} {...ofNodes} />
-              <Nodes title={t.cluster.gateways} nodes={cluster.nodes.filter(({ role }) => role === 'gateway')} {...ofNodes} />
-            </div>
-          </>
-        )}
-      </Loaded>
-    </Page>
+    <Loaded of={state}>
+      {(cluster) => (
+        <>
+          <Attention cluster={cluster} alerts={alerts} />
+          <div className="two">
+            <Space cluster={cluster} thresholds={thresholds} />
+            <Healing system={system} cluster={cluster} />
+          </div>
+          {zonesOf(cluster.nodes).map(([zone, nodes]) => (
+            <Nodes key={zone} title={zone ? t.cluster.datanodesIn(zone) : t.cluster.datanodes} nodes={nodes} {...ofNodes} />
+          ))}
+          <div className="two">
+            <Nodes title={t.cluster.masters} nodes={cluster.nodes.filter(({ role }) => role === 'master')} {...ofNodes} />
+            <Nodes title={t.cluster.gateways} nodes={cluster.nodes.filter(({ role }) => role === 'gateway')} {...ofNodes} />
+          </div>
+        </>
+      )}
+    </Loaded>
   );
 }
 

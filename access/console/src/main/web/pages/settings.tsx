@@ -14,7 +14,7 @@ import { useWords } from '../words/index.ts';
 import { ConfigurationPart } from './configuration.tsx';
 import { SHORTEST_PASSWORD } from './password.tsx';
 
-const ROLES: Role[] = ['viewer', 'operator', 'administrator'];
+export const ROLES: Role[] = ['viewer', 'operator', 'administrator'];
 
 export function SettingsPage({ part = 'users' }: { part?: string | undefined }) {
   const { t } = useWords();
@@ -77,9 +77,10 @@ function UserLine({ user }: { user: User }) {
 }
 
 /** Deletes a user or a token, once its name is typed. */
-function Deleter({ name, path, title, loss }: { name: string; path: string; title: string; loss: string }) {
+/** A button that deletes the resource at `path` once its name is typed, and reloads its list. */
+export function Deleter({ name, path, title, loss }: { name: string; path: string; title: string; loss: string }) {
   const { t } = useWords();
-  const remove = (): Promise<void> => change('DELETE', path).then(() => refresh('/users', '/tokens'));
+  const remove = (): Promise<void> => change('DELETE', path).then(() => refresh(path.slice(0, path.lastIndexOf('/'))));
   const dialog = (onClose: () => void) => (
     <Dialog title={title} confirm={name} action={t.delete} onClose={onClose} onDo={remove}>
       <p>{loss}</p>

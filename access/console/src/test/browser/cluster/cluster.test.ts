@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect } from 'vitest';
 import type { Cluster } from '../../../main/web/api/cluster.ts';
@@ -5,7 +6,7 @@ import type { Alert, Role, System } from '../../../main/web/api/model.ts';
 import { PASSWORD, api } from '../api.ts';
 import { DESK, NIGHT, PHONE, Visit, test } from '../visit.ts';
 
-/** The real cluster of `ClusterInChromiumIT`: it has the thick volume `db` of 1 GiB, and `datanode-3` has been stopped. */
+/** The real cluster of `ClusterInChromiumIT`: it has the thick volume `db` of 1 GiB and files in `example.org`, and `datanode-3` has been stopped. */
 
 const name = process.env['LUMEO_CLUSTER'] ?? '';
 const pictures = process.env['LUMEO_PICTURES'];
@@ -115,5 +116,70 @@ test('a viewer reads the masters in Chinese on a phone, and has no button', asyn
   await visit.page.getByText('数据节点 datanode-3 已宕机；请启动它，或将其移除').waitFor();
   expect(await visit.page.locator('main button:not(.command button)').count()).toBe(0);
   expect(await visit.overhang()).toBe(0);
+  await visit.end();
+});
+
+test('the overview tells of the stopped datanode, and usable space leaves it out', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'viewer', DESK);
+  await visit.page.getByRole('region', { name: 'Needs attention' }).getByText('datanode-3').first().waitFor();
+  await visit.go(`/clusters/${name}`);
+  await visit.page.getByText('free of 25.6 GiB').waitFor();
+  await visit.end();
+});
+
+test('a viewer browses files in Chinese on a phone, and sees no keys', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'viewer', PHONE, 'zh-CN');
+  const { page } = visit;
+
+  await visit.go(`/clusters/${name}/buckets`);
+  await page.getByRole('link', { name: 'example.org' }).click();
+  await page.getByText('notes 1.txt').waitFor();
+  expect(await page.locator('main button, main a[download]').count()).toBe(0);
+  expect(await visit.overhang()).toBe(0);
+  await page.getByRole('link', { name: '访问密钥' }).click();
+  await page.locator('.empty').getByText('管理员').waitFor();
+  await visit.end();
+});
+
+test('an administrator manages buckets, files and access keys', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'administrator', DESK);
+  const { page } = visit;
+  const create = async (button: string, called: string): Promise<void> => {
+    await page.getByRole('button', { name: button }).click();
+    await page.getByRole('dialog').getByLabel('Name').fill(called);
+    await visit.confirm('Create');
+  };
+  const remove = async (called: string): Promise<void> => {
+    const button = page.getByRole('button', { name: `Delete: ${called}` });
+    await button.waitFor();
+    expect(await visit.barriers()).toEqual([]);
+    await button.click();
+    await page.getByRole('dialog').getByRole('textbox').fill(called);
+    await visit.confirm('Delete');
+    await button.waitFor({ state: 'detached' });
+  };
+
+  await visit.go(`/clusters/${name}/buckets`);
+  await create('New bucket', 'photos');
+  await remove('photos');
+
+  await page.getByRole('link', { name: 'example.org' }).click();
+  await page.getByRole('link', { name: 'logs/' }).click();
+  await page.reload();
+  await page.getByRole('button', { name: 'Next page' }).click();
+  await page.getByText('200', { exact: true }).waitFor();
+  await page.getByRole('link', { name: 'example.org/' }).click();
+  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('link', { name: 'Download: notes 1.txt' }).click()]);
+  expect(download.suggestedFilename()).toBe('notes 1.txt');
+  expect(await readFile(await download.path(), 'utf8')).toBe('hi');
+  if (pictures) {
+    await page.screenshot({ path: join(pictures, 'cluster-files.png') });
+  }
+  await remove('notes 1.txt');
+
+  await page.getByRole('link', { name: 'Access keys' }).click();
+  await create('New access key', 'backup');
+  await page.getByText(/AWS_SECRET_ACCESS_KEY=\w{40}/).waitFor();
+  await remove('backup');
   await visit.end();
 });

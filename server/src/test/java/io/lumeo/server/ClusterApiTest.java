@@ -11,6 +11,7 @@ import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import io.lumeo.testing.InMemory;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -159,6 +160,67 @@ class ClusterApiTest {
 
     api.send("DELETE", "/policies/mail", "");
     assertThat(cluster.lumeo("snapshot list mail")).contains("policy mail");
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE) // its segment would change the figures of the others
+  void bucketsFilesAndKeysAreManagedAndAuditedWithoutTheSecret() throws Exception {
+    var photos = "{\"name\": \"photos\"}";
+    ask("POST", "/s3-buckets", "", photos);
+    assertThat(api.send("POST", SYSTEM + "/s3-buckets", photos).statusCode()).isEqualTo(409);
+    assertThat(api.send("POST", SYSTEM + "/s3-buckets", "{\"name\": \"A\"}").statusCode())
+        .isEqualTo(400);
+    assertThat(ask("GET", "/s3-buckets", "", "")).contains("photos");
+    ask("DELETE", "/s3-buckets/{bucket}", "photos", "");
+    assertThat(api.send("DELETE", SYSTEM + "/s3-buckets/photos", "").statusCode()).isEqualTo(404);
+
+    var replaced = upload("docs/a b.html");
+    var id = upload("docs/a b.html");
+    var other = upload("docs/z/c");
+    assertThat(api.send("DELETE", SYSTEM + "/s3-buckets/docs", "").statusCode()).isEqualTo(409);
+    assertThat(ask("GET", "/files", "", "")).contains("docs/");
+    assertThat(api.ask("GET", SYSTEM + "/files?prefix=docs/&limit=1", ""))
+        .containsEntry("next", "docs/a b.html");
+    assertThat(api.ask("GET", SYSTEM + "/files?prefix=docs/&after=docs/a%20b.html", ""))
+        .containsEntry("directories", List.of("docs/z/"))
+        .containsEntry("files", List.of());
+    assertThat(ask("GET", "/files/{file}", id, "")).contains("b.html");
+    var download = api.send("GET", SYSTEM + "/files/" + id + "/content", "");
+    assertThat(download.body()).isEqualTo("hi");
+    assertThat(download.headers().firstValue("Content-Disposition"))
+        .contains("attachment; filename*=UTF-8''a%20b.html");
+    assertThat(api.send("DELETE", SYSTEM + "/files/" + replaced, "").statusCode()).isEqualTo(404);
+    ask("DELETE", "/files/{file}", id, "");
+    ask("DELETE", "/files/{file}", other, "");
+    assertThat(ask("GET", "/files", "", "")).doesNotContain("docs/");
+
+    var secret =
+        String.valueOf(
+            api.ask(
+                    "POST",
+                    SYSTEM + "/keys",
+                    "{\"name\": \"app\", \"role\": \"viewer\", \"validForSeconds\": 60}")
+                .get("secret"));
+    assertThat(secret).hasSize(40);
+    assertThat(ask("GET", "/keys", "", "")).contains("app").doesNotContain(secret);
+    ask("POST", "/keys/{key}/confirm", "app", "");
+    ask("DELETE", "/keys/{key}", "app", "");
+    assertThat(api.list(SYSTEM + "/keys")).isEmpty();
+    assertThat(api.list("/audit").toString())
+        .contains(
+            "s3-bucket.create",
+            "s3-bucket.delete",
+            "file.delete",
+            "docs/a b.html",
+            "key.create",
+            "key.delete")
+        .doesNotContain(secret);
+  }
+
+  private String upload(String path) throws Exception {
+    var body = new ByteArrayInputStream(new byte[] {'h', 'i'});
+    return Long.toString(
+        cluster.administration().withFiles("upload", files -> files.put(path, body)).id());
   }
 
   @Test

@@ -34,7 +34,8 @@ class EveryOperationTest {
           "POST /api/v1/systems/{system}/snapshots/{snapshot}/download");
 
   /// What it has not either, and `ClusterApiTest` asks of a cluster.
-  private static final Pattern OF_CLUSTERS = Pattern.compile("/(cluster|nodes|explanation)\\b");
+  private static final Pattern OF_CLUSTERS =
+      Pattern.compile("/(cluster|nodes|explanation|s3-buckets|(?<=\\{system}/)files|keys)\\b");
 
   /// Things are looked at first, then made and changed, and removed in the end.
   private static final List<String> METHODS = List.of("GET", "POST", "PUT", "PATCH", "DELETE");

@@ -304,6 +304,9 @@ final class SmallServer implements AutoCloseable {
     names.put("earlier", "db-empty");
     names.put("system", "local");
     names.put("node", "datanode-1");
+    names.put("bucket", "photos");
+    names.put("file", "1");
+    names.put("key", "backup");
     names.put("policy", "nightly");
     names.put("by", "anna");
     names.put("user", "ada");

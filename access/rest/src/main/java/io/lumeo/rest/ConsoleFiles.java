@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves the web console's files from the class path.
 ///
-/// Paths without a dot are console routes and get its one page. Files in `assets/` have a content
-/// hash in their names, so browsers may cache them forever.
+/// Paths without a dot, and those of a cluster's directories, are console routes and get its one
+/// page. Files in `assets/` have a content hash in their names, so browsers may cache them forever.
 final class ConsoleFiles {
   private static final String ROOT = "io/lumeo/console/";
 
@@ -63,7 +63,7 @@ final class ConsoleFiles {
   /// The answer to a GET of `path`, which begins with a slash; empty when there is no such file.
   Optional<Answer> answer(String path) {
     var name = path.substring(1);
-    if (!name.contains(".")) {
+    if (!name.contains(".") || name.startsWith("clusters/")) {
       return Optional.of(page());
     }
     return name.length() <= LONGEST_NAME && FILE.matcher(name).matches()

@@ -100,6 +100,22 @@ public final class AccessKeys {
     return keys;
   }
 
+  /// The same, each with whether it is suspended.
+  public List<AccessKeyView> list() throws IOException {
+    var suspended = suspended();
+    return all().stream()
+        .map(key ->
+            new AccessKeyView(
+                key.name(),
+                key.id(),
+                key.role(),
+                key.prefixes(),
+                key.createdAt(),
+                key.expiresAt(),
+                suspended.contains(key.id())))
+        .toList();
+  }
+
   /// The key with this name or id.
   ///
   /// @throws StorageException.NotFound if there is none

@@ -1,5 +1,6 @@
 package io.lumeo.s3;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.FileQuery;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// The buckets of a cluster: its top folders, if their names are fit. A bucket exists while it has
 /// files, or a property that keeps it when it is empty. It is versioned if its folder's rule keeps
 /// versions.
-final class Buckets {
+public final class Buckets {
   static final String NAME_RULE =
       "the name of a bucket has 3 to 63 small letters, digits, dots and hyphens, with a letter or digit at both ends and beside each dot, and is no IP address";
 
@@ -32,7 +33,7 @@ final class Buckets {
   private final FileStore files;
   private final InstantSource clock;
 
-  Buckets(FileStore files, InstantSource clock) {
+  public Buckets(FileStore files, InstantSource clock) {
     this.files = files;
     this.clock = clock;
   }
@@ -42,7 +43,7 @@ final class Buckets {
   }
 
   /// With the time of their making; the epoch for a folder that S3 has never changed.
-  SortedMap<String, Instant> all() throws IOException {
+  public SortedMap<String, Instant> all() throws IOException {
     var buckets = new TreeMap<String, Instant>();
     for (var query = FileQuery.of(Scope.CURRENT, "", "/"); query != null; ) {
       var page = files.list(query);
@@ -57,6 +58,35 @@ final class Buckets {
         .forEach((key, time) ->
             buckets.put(key.substring(S3Properties.BUCKET.length()), Instant.parse(time)));
     return buckets;
+  }
+
+  /// Creates a bucket for a caller outside the S3 protocol.
+  ///
+  /// @throws StorageException.InvalidArgument if the name is not valid
+  /// @throws StorageException.AlreadyExists if the bucket exists
+  public void add(String bucket) throws IOException {
+    if (!isName(bucket)) {
+      throw new StorageException.InvalidArgument(NAME_RULE);
+    }
+    if (isKept(bucket) || hasFiles(bucket)) {
+      throw new StorageException.AlreadyExists("bucket '%s' exists already".formatted(bucket));
+    }
+    create(bucket);
+  }
+
+  /// Deletes an empty bucket for a caller outside the S3 protocol.
+  ///
+  /// @throws StorageException.Busy if it is not empty
+  /// @throws StorageException.NotFound if it does not exist
+  public void remove(String bucket) throws IOException {
+    try {
+      delete(bucket);
+    } catch (S3Exception refusal) {
+      var text = "cannot delete bucket '%s': %s".formatted(bucket, refusal.getMessage());
+      throw refusal.code() == Code.NO_SUCH_BUCKET
+          ? new StorageException.NotFound(text)
+          : new StorageException.Busy(text);
+    }
   }
 
   /// Refuses a bucket that does not exist.
@@ -163,7 +193,8 @@ final class Buckets {
     return stored.map(Versioning::parse).orElse(Versioning.ALWAYS);
   }
 
-  private boolean keepsVersions(String bucket) throws IOException {
+  /// Whether replaced and deleted objects are kept as versions.
+  public boolean keepsVersions(String bucket) throws IOException {
     return FolderRule.of(bucket + "/", files.rules()).keepVersions().isPositive();
   }
 

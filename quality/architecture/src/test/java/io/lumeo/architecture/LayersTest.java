@@ -163,6 +163,8 @@ class LayersTest {
                   "rest.operations",
                   Set.of(
                       "cluster.driver",
+                      "cluster.files",
+                      "s3",
                       "cluster.protocol",
                       "rest",
                       "rest.client",

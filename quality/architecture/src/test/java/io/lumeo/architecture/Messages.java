@@ -29,7 +29,7 @@ final class Messages {
       Pattern.compile(
           "io/lumeo/(accounts|agent|alerts|audit|ceph|commands|configuration|copies|forecasts|lvm|oidc"
               + "|http|policies|pools|reports|rest|state|storage|block/(FileDevice|Descriptor)"
-              + "|buckets|doctor/InventoryChecks"
+              + "|buckets|s3/(AccessKeys|Buckets)|doctor/InventoryChecks"
               + "|cluster/(datanode|driver|gateway|master|metadata|network|protocol|store)"
               + "|cluster/node/(\\w+Wiring|DiskFolders|HeartbeatWatch|OpenDisks|RevertCheck)"
               + "|thin/(Volumes?|VolumeRules|Pool|PoolFiles|PoolState|Catalogue|Superblock|PoolMetadata"

@@ -1,10 +1,14 @@
 package io.lumeo.compatibility;
 
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.server.WholeCommand;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +36,14 @@ class ClusterInChromiumIT {
       WholeCommand.run(
               "volume", "create", "db", "1G", "-O", "replicas=3,thick", "--dir", cluster.folder())
           .expectSuccess();
+      try (var admin = AdminClient.open(cluster.credentials());
+          var files = ClusterFiles.open(admin)) {
+        var notes =
+            files.put("example.org/notes 1.txt", new ByteArrayInputStream(new byte[] {'h', 'i'}));
+        for (int i = 100; i <= 200; i++) {
+          files.copy(notes.id(), "example.org/logs/" + i, null, Precondition.NONE);
+        }
+      }
       cluster.stop("datanode-3");
       Files.writeString(
           folder.resolve("lumeo.yaml"),

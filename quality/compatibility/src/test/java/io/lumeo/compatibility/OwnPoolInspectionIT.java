@@ -72,9 +72,15 @@ class OwnPoolInspectionIT {
 
   /// A terminal signals the whole process group; `kill` reaches no checker, which goes on.
   @ParameterizedTest
-  @ValueSource(strings = {"kill -INT 0", "kill -TERM $PPID; exec tail -f /dev/null"})
+  @ValueSource(
+      strings = {
+        "kill -INT 0",
+        "kill -TERM $PPID; exec tail -f /dev/null",
+        "kill -KILL $$",
+        "exit 32"
+      })
   void aStopIsNotTakenForDamageAndLeavesNothing(String checker) throws IOException {
-    var stopped = verifyUntil(checker, "");
+    var stopped = verifyUntil(checker, "").expectExit(1);
 
     assertThat(stopped.stdout())
         .containsPattern("was (stopped|interrupted)")

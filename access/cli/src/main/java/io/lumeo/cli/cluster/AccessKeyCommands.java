@@ -7,12 +7,12 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.s3.AccessKeyView;
 import io.lumeo.s3.AccessKeys;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
@@ -25,25 +25,15 @@ import picocli.CommandLine.Parameters;
 /// `lumeo access-key`: the keys with which programs use a cluster's files over S3.
 @Command(name = "access-key", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
 public final class AccessKeyCommands {
-  private static final List<Column<Listed>> COLUMNS =
+  private static final List<Column<AccessKeyView>> COLUMNS =
       List.of(
-          Column.text("NAME", Listed::name),
-          Column.text("ID", Listed::id),
+          Column.text("NAME", AccessKeyView::name),
+          Column.text("ID", AccessKeyView::id),
           Column.text("ROLE", key -> Records.word(key.role())),
           Column.text("FOR", key -> reach(key.prefixes())),
-          Column.text("CREATED", Listed::createdAt),
-          Column.text("EXPIRES", Listed::expiresAt),
+          Column.text("CREATED", AccessKeyView::createdAt),
+          Column.text("EXPIRES", AccessKeyView::expiresAt),
           Column.text("SUSPENDED", key -> key.suspended() ? "yes" : "no"));
-
-  /// An access key, and whether a restore has suspended it.
-  record Listed(
-      String name,
-      String id,
-      Role role,
-      List<String> prefixes,
-      Instant createdAt,
-      @Nullable Instant expiresAt,
-      boolean suspended) {}
 
   private final StorageSystems systems;
   private final Console console;
@@ -106,7 +96,7 @@ public final class AccessKeyCommands {
   @Command(name = "list", description = "Lists the keys, without their secrets.")
   void list(@Mixin ClusterOptions options) throws StorageFailure, IOException {
     var cluster = ChosenCluster.of(options, systems, console);
-    printer(options).list(with(cluster, "list the keys", AccessKeyCommands::listed), COLUMNS);
+    printer(options).list(with(cluster, "list the keys", AccessKeys::list), COLUMNS);
   }
 
   @Command(
@@ -178,21 +168,6 @@ public final class AccessKeyCommands {
     } catch (IOException e) {
       throw ClusterAdministration.failure(what, e);
     }
-  }
-
-  private static List<Listed> listed(AccessKeys keys) throws IOException {
-    var suspended = keys.suspended();
-    return keys.all().stream()
-        .map(key ->
-            new Listed(
-                key.name(),
-                key.id(),
-                key.role(),
-                key.prefixes(),
-                key.createdAt(),
-                key.expiresAt(),
-                suspended.contains(key.id())))
-        .toList();
   }
 
   private static String reach(List<String> prefixes) {

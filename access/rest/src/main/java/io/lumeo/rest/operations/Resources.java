@@ -17,7 +17,8 @@ public final class Resources {
         join(
             new SystemResources(systems),
             new ChangeResources(systems),
-            new ClusterResources(systems));
+            new ClusterResources(systems),
+            new ObjectStorageResources(systems));
     return pool.isEmpty()
         ? all
         : join(all, new ServedPoolResources(systems, pool.get()), new DriverResources(systems));

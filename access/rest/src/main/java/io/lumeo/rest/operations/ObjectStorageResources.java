@@ -1,0 +1,264 @@
+package io.lumeo.rest.operations;
+
+import static io.lumeo.rest.operations.SystemResources.SYSTEM;
+
+import io.lumeo.accounts.Role;
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.rest.Answer;
+import io.lumeo.rest.Call;
+import io.lumeo.rest.Problem;
+import io.lumeo.rest.ResourceGroup;
+import io.lumeo.rest.Route;
+import io.lumeo.rest.Shape;
+import io.lumeo.s3.AccessKeyView;
+import io.lumeo.s3.AccessKeys;
+import io.lumeo.s3.Buckets;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// The REST routes for the S3 buckets, files and access keys of a cluster.
+record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
+  private static final String BUCKETS = SYSTEM + "/s3-buckets";
+  private static final String FILES = SYSTEM + "/files";
+  private static final String KEYS = SYSTEM + "/keys";
+  private static final Duration MAX_KEY_LIFETIME = Duration.ofDays(36_500);
+
+  /// A bucket.
+  ///
+  /// @param createdAt null for a top-level directory that was not created as a bucket
+  public record BucketView(String name, @Nullable Instant createdAt, boolean keepsVersions) {}
+
+  /// A bucket to create.
+  public record BucketRequest(String name) {}
+
+  /// The current version of a file.
+  public record FileView(String id, String path, long sizeBytes, Instant modifiedAt, String etag) {
+    static FileView of(FileVersion file) {
+      return new FileView(
+          Long.toString(file.id()), file.path(), file.sizeBytes(), file.modifiedAt(), file.etag());
+    }
+  }
+
+  /// One page of a directory.
+  ///
+  /// @param directories full paths, each ending with a slash
+  /// @param next the `after` of the next page; null on the last
+  public record DirectoryPage(
+      List<String> directories, List<FileView> files, @Nullable String next) {}
+
+  /// An access key to create.
+  ///
+  /// @param prefixes each `BUCKET` or `BUCKET/PREFIX`; null or empty for all buckets
+  /// @param validForSeconds null until it is revoked
+  public record AccessKeyRequest(
+      String name, Role role, @Nullable List<String> prefixes, @Nullable Long validForSeconds) {}
+
+  @Override
+  public List<Route> routes() {
+    return List.of(
+        Route.of(
+                "GET",
+                BUCKETS,
+                "lists the S3 buckets of a cluster",
+                withFiles((_, files) -> listBuckets(files)))
+            .giving(Shape.many(BucketView.class)),
+        Route.of("POST", BUCKETS, "creates a bucket", withFiles(this::createBucket))
+            .taking(Shape.one(BucketRequest.class)),
+        Route.of(
+                "DELETE",
+                BUCKETS + "/{bucket}",
+                "deletes an empty bucket",
+                withFiles(this::deleteBucket))
+            .needs(Role.ADMINISTRATOR),
+        Route.of("GET", FILES, "lists a directory of a cluster", this::listFiles)
+            .asking("prefix", "string")
+            .paged()
+            .giving(Shape.one(DirectoryPage.class)),
+        Route.of(
+                "GET",
+                FILES + "/{file}",
+                "shows a file, by its id",
+                withFiles((call, files) -> Answer.ok(FileView.of(file(call, files)))))
+            .giving(Shape.one(FileView.class)),
+        Route.of("GET", FILES + "/{file}/content", "downloads a file", withFiles(this::download))
+            .needs(Role.ADMINISTRATOR)
+            .within(Route.LONG_DEADLINE)
+            .giving(Shape.other("application/octet-stream")),
+        Route.of(
+            "DELETE",
+            FILES + "/{file}",
+            "deletes a file, by the rule of its directory",
+            withFiles(this::deleteFile)),
+        Route.of(
+                "GET",
+                KEYS,
+                "lists the S3 access keys",
+                withFiles((_, files) -> Answer.ok(keys(files).list())))
+            .needs(Role.ADMINISTRATOR)
+            .giving(Shape.many(AccessKeyView.class)),
+        Route.of(
+                "POST",
+                KEYS,
+                "creates an access key, and returns its secret once",
+                withFiles(this::createKey))
+            .needs(Role.ADMINISTRATOR)
+            .taking(Shape.one(AccessKeyRequest.class))
+            .giving(Shape.one(AccessKeys.Issued.class)),
+        Route.of(
+                "POST",
+                KEYS + "/{key}/confirm",
+                "enables a key that a restore has suspended",
+                withFiles(this::confirmKey))
+            .needs(Role.ADMINISTRATOR),
+        Route.of("DELETE", KEYS + "/{key}", "revokes an access key", withFiles(this::revokeKey))
+            .needs(Role.ADMINISTRATOR));
+  }
+
+  private interface FileAction {
+    Answer answer(Call call, FileStore files) throws IOException, StorageFailure;
+  }
+
+  private Route.Action withFiles(FileAction action) {
+    return call -> cluster(call).withFiles("access the files", files -> action.answer(call, files));
+  }
+
+  private Answer listBuckets(FileStore files) throws IOException {
+    var buckets = buckets(files);
+    var views = new ArrayList<BucketView>();
+    for (var bucket : buckets.all().entrySet()) {
+      var createdAt = bucket.getValue().equals(Instant.EPOCH) ? null : bucket.getValue();
+      views.add(new BucketView(bucket.getKey(), createdAt, buckets.keepsVersions(bucket.getKey())));
+    }
+    return Answer.ok(views);
+  }
+
+  private Answer createBucket(Call call, FileStore files) throws IOException {
+    buckets(files).add(call.body(BucketRequest.class).name());
+    return Answer.nothing();
+  }
+
+  private Answer deleteBucket(Call call, FileStore files) throws IOException {
+    buckets(files).remove(call.segment("bucket"));
+    return Answer.nothing();
+  }
+
+  private Answer listFiles(Call call) throws IOException, StorageFailure {
+    var query =
+        new FileQuery(
+            FileQuery.Scope.CURRENT,
+            call.query("prefix").orElse(""),
+            "/",
+            call.query("after").orElse(""),
+            0,
+            call.count("limit", FileQuery.MAX_LIMIT).orElse(FileQuery.MAX_LIMIT));
+    var page = cluster(call).listFiles(query, false);
+    var next = page.next();
+    return Answer.ok(
+        new DirectoryPage(
+            page.folders(),
+            page.files().stream().map(FileView::of).toList(),
+            next == null ? null : next.after()));
+  }
+
+  /// Always an attachment: a browser must not run a stored page with the console's session.
+  private Answer download(Call call, FileStore files) throws IOException, StorageFailure {
+    var cluster = cluster(call);
+    var file = file(call, files);
+    var name = file.path().substring(file.path().lastIndexOf('/') + 1);
+    var encoded =
+        URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20").replace("*", "%2A");
+    return Answer.flowing("application/octet-stream", out -> send(cluster, file, out))
+        .with("Content-Length", Long.toString(file.sizeBytes()))
+        .with("Content-Disposition", "attachment; filename*=UTF-8''" + encoded);
+  }
+
+  private static void send(ClusterAdministration cluster, FileVersion file, OutputStream out)
+      throws IOException {
+    try {
+      cluster.withFiles(
+          "access the files",
+          files -> {
+            try (var content = files.read(file, 0, file.sizeBytes())) {
+              return content.transferTo(out);
+            }
+          });
+    } catch (StorageFailure failure) {
+      throw Problem.exception(failure);
+    }
+  }
+
+  private Answer deleteFile(Call call, FileStore files) throws IOException {
+    var file = file(call, files);
+    files.delete(file.path(), new Precondition.HasEtag(file.etag()));
+    return Answer.nothing();
+  }
+
+  /// An id names one version, so a caller with an old listing cannot delete a newer file.
+  private static FileVersion file(Call call, FileStore files) throws IOException {
+    var text = call.segment("file");
+    if (!text.matches("\\d{1,18}")) {
+      throw new StorageException.InvalidArgument("name a file by the id that its listing shows");
+    }
+    long id = Long.parseLong(text);
+    return files
+        .version(id)
+        .filter(file -> file.latest() && !file.deleteMarker())
+        .orElseThrow(() -> FileVersion.notFound(id));
+  }
+
+  private Answer createKey(Call call, FileStore files) throws IOException {
+    var wanted = call.body(AccessKeyRequest.class);
+    var seconds = wanted.validForSeconds();
+    if (seconds != null && (seconds < 1 || seconds > MAX_KEY_LIFETIME.toSeconds())) {
+      throw new StorageException.InvalidArgument(
+          "'validForSeconds' must be between one second and 100 years");
+    }
+    var issued =
+        keys(files)
+            .create(
+                wanted.name(),
+                wanted.role(),
+                Objects.requireNonNullElse(wanted.prefixes(), List.of()),
+                seconds == null ? null : Duration.ofSeconds(seconds));
+    return Answer.ok(issued).keeping(issued.key());
+  }
+
+  private Answer confirmKey(Call call, FileStore files) throws IOException {
+    var keys = keys(files);
+    keys.confirm(keys.named(call.segment("key")));
+    return Answer.nothing();
+  }
+
+  private Answer revokeKey(Call call, FileStore files) throws IOException {
+    var keys = keys(files);
+    keys.revoke(keys.named(call.segment("key")));
+    return Answer.nothing();
+  }
+
+  private static Buckets buckets(FileStore files) {
+    return new Buckets(files, InstantSource.system());
+  }
+
+  private static AccessKeys keys(FileStore files) {
+    return new AccessKeys(files, InstantSource.system());
+  }
+
+  private ClusterAdministration cluster(Call call) throws StorageFailure, IOException {
+    return ClusterAdministration.of(systems.member(call).setup().system());
+  }
+}
