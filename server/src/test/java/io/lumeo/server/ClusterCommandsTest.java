@@ -67,6 +67,7 @@ class ClusterCommandsTest {
         .untilAsserted(() ->
             assertThat(cluster.lumeo("cluster status"))
                 .containsPattern("health: +ok")
+                .containsPattern("usable: .* free of 34.13 GiB, at replicas=3\nraw: .* of 128 GiB")
                 .containsPattern("master-\\d +master +up, leader")
                 .containsPattern("datanode-4 +datanode +up .* zone-1 +32 GiB")
                 .containsPattern("gateway-1 +gateway +up"));

@@ -34,7 +34,7 @@ class DriversTest {
   void onlyItsOwnCommandsAndResourcesKnowTheCluster() {
     onlyKnownTo(
         "cluster\\..*",
-        "(cluster|cli.cluster|s3|fuse|server|benchmarks|simulation|testing)\\..*|rest.operations.ClusterResources");
+        "(cluster|cli.cluster|s3|fuse|server|benchmarks|simulation|testing)\\..*|rest.operations.(Cluster|ObjectStorage)Resources");
   }
 
   @Test

@@ -46,7 +46,7 @@ class CopiesInABucketTest {
   @TempDir Path folder;
 
   @Test
-  void aSnapshotGoesThereAndComesBack() throws IOException {
+  void aSnapshotGoesThereAndComesBack() throws IOException, StorageFailure {
     try (var cluster = S3Cluster.start(folder)) {
       var about = Files.writeString(folder.resolve("about"), "makes the bucket");
       cluster.lumeo("client upload " + about + " backups/").expectSuccess();
@@ -66,6 +66,7 @@ class CopiesInABucketTest {
       assertThat(lumeo("bucket list s3://backups/host2").stderr()).contains("use a key that may");
 
       copyTwo();
+      damageAndRepair();
       bringBack();
       deleteAll();
     }
@@ -93,6 +94,7 @@ class CopiesInABucketTest {
       assertThat(lumeo("bucket list s3://none").stderr()).contains("NoSuchBucket");
 
       copyTwo();
+      damageAndRepair();
       bringBack();
       deleteAll();
       listMoreThanAPageOfOddNames();
@@ -157,6 +159,22 @@ class CopiesInABucketTest {
     assertThat(ok("volume copy v " + URL + " --as tuesday")).contains("256 KiB read, 128 KiB sent");
     assertThat(ok("bucket list " + URL)).containsSubsequence("v@monday", "v@tuesday");
     assertThat(lumeo("snapshot list " + URL).stderr()).contains("'lumeo bucket list " + URL);
+  }
+
+  private void damageAndRepair() throws StorageFailure {
+    try (var store =
+        S3Store.open(
+            BucketUrl.parse(URL),
+            name -> Optional.ofNullable(variables.get(name)),
+            InstantSource.system())) {
+      for (var chunk : store.list("chunks/")) {
+        if (chunk.sizeBytes() == 4 * MIB) {
+          store.put(chunk.key(), noise(4 * MIB));
+        }
+      }
+    }
+    lumeo("bucket verify " + URL + " v@monday").expectExit(14);
+    assertThat(ok("snapshot copy v@monday " + URL)).contains("4 MiB sent");
   }
 
   private void bringBack() throws IOException {

@@ -127,8 +127,12 @@ final class VolumeListing {
       case OUT_OF_SPACE -> full;
       case READ_ONLY -> "is read-only: " + pool.health().problem();
       case INVALID, FAILED -> "has failed: " + pool.health().problem();
-      case OK, UNKNOWN, WARNING, DEGRADED ->
-          pool.isThin() && pool.usableSpace().ratio() >= 1 ? full : null;
+      case OK, UNKNOWN, WARNING, DEGRADED -> {
+        if (!pool.isThin() || pool.usableSpace().ratio() < 1) {
+          yield null;
+        }
+        yield pool.usable() == null ? full : "is full: new data cannot get all its replicas";
+      }
     };
   }
 

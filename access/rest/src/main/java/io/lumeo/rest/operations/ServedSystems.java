@@ -9,6 +9,7 @@ import io.lumeo.agent.SpaceCounts.Count;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.watch.OverProvisioningGuard;
+import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.HostSettings;
@@ -115,7 +116,7 @@ public final class ServedSystems {
   StatusBoard statuses() {
     return managed
         .map(all -> all.watch().statuses())
-        .orElseGet(() -> new StatusBoard(List.of(), List.of()));
+        .orElseGet(() -> new StatusBoard(Rules.defaults(), List.of()));
   }
 
   Instant now() {
