@@ -98,7 +98,7 @@ public final class Bucket {
         trash.add(new TrashedCopy(copy, mark.modifiedAt().plus(Change.Trash.USUAL_TIME)));
       }
     }
-    return new BucketContents(name(), kept, trash, unreadable);
+    return new BucketContents(name(), kept, trash, unreadable, clock.instant());
   }
 
   /// Finds a copy, as [BucketContents#find] does, and verifies it.

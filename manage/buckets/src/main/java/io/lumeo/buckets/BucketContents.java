@@ -1,5 +1,6 @@
 package io.lumeo.buckets;
 
+import io.lumeo.storage.SnapshotSelector;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Refused;
@@ -17,11 +18,13 @@ import java.util.stream.Stream;
 /// @param copies oldest first, without those in the trash
 /// @param trash oldest first
 /// @param unreadable why a manifest cannot be read, by its id
+/// @param readAt when the bucket was listed
 public record BucketContents(
     String place,
     List<StoredCopy> copies,
     List<TrashedCopy> trash,
-    SortedMap<String, String> unreadable) {
+    SortedMap<String, String> unreadable,
+    Instant readAt) {
   private static final String LATEST = "@latest";
 
   /// Finds a copy by `VOLUME@SNAPSHOT`, `VOLUME@latest`, or at least eight digits of its id.
@@ -104,6 +107,11 @@ public record BucketContents(
     var newest = new TreeMap<String, StoredCopy>();
     for (var copy : among) {
       if (name.equals(copy.manifest().volume() + LATEST)) {
+        if (SnapshotSelector.isInFuture(copy.manifest().takenAt(), readAt)) {
+          throw new Refused(
+              "the selection is ambiguous, because %s is dated in the future (%s); check the clock, and select the snapshot by name"
+                  .formatted(copy.manifest().name(), copy.manifest().takenAt()));
+        }
         newest.put(copy.manifest().volumeUuid(), copy);
       }
     }

@@ -246,6 +246,15 @@ class BucketTest {
   }
 
   @Test
+  void latestIsRefusedIfACopyIsDatedInTheFuture() throws StorageFailure {
+    upload(snapshot("monday"));
+    store.advance(Duration.ofDays(-400));
+
+    assertThatThrownBy(() -> bucket.contents().find("home@latest"))
+        .hasMessageContaining("home@monday is dated in the future");
+  }
+
+  @Test
   void aCopyInTheTrashKeepsItsChunksUntilItsTimeIsOver() throws StorageFailure {
     write(0);
     var monday = snapshot("monday");

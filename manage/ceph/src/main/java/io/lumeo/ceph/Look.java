@@ -243,7 +243,8 @@ record Look(
             null,
             null,
             item.isSnapshot() ? null : written(item).orElse(null),
-            unlessOwn(dataPool(item), namespace)));
+            unlessOwn(dataPool(item), namespace),
+            item.snapshot() == null ? null : item.snapshot().id()));
   }
 
   /// What was written since the snapshot before it.

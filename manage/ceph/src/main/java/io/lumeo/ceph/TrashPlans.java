@@ -106,6 +106,7 @@ record TrashPlans(Drafting draft, Witness witness) {
   /// Ceph's snapshots cannot outlive their image. So one that has any is emptied and hidden, and
   /// goes with the last of them.
   private void remove(Item volume) throws StorageFailure {
+    OwnTags.checkNotRenamedInTrash(volume.name(), volume.label().tags());
     var image = volume.image();
     if (image.inCephsTrash()) {
       removeBy(volume, draft.client().rbd("trash", "rm", "--no-progress", draft.spec(image.id())));

@@ -186,7 +186,14 @@ record InventoryMapping(HostState state) {
         content == null ? null : fileSystem(content),
         health,
         capabilities(volume, kind, group, content, health),
-        SpaceDemand.layout(stored));
+        SpaceDemand.layout(stored),
+        new Volume.Attributes(
+            volume.active() ? volume.path() : null,
+            null,
+            null,
+            null,
+            null,
+            volume.sequence().orElse(null)));
   }
 
   /// A cache hides that the RAID behind it needs a refresh, and that it survives a missing device.

@@ -215,6 +215,7 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
     if (!predecessor.originUuid().isEmpty()) {
       tags.add(OwnTags.origin(predecessor.originUuid()));
     }
+    predecessor.sequence().map(OwnTags::sequence).ifPresent(tags::add);
     var createdAt = predecessor.createdAt();
     if (createdAt != null) {
       tags.add(OwnTags.created(createdAt));

@@ -161,6 +161,7 @@ record SnapshotPlans(PlanContext context, PlanBuilder builder) {
     }
     arguments.addAll(List.of("-n", name));
     arguments.addAll(tagsOf(context, tags, origin.uuid()));
+    arguments.addAll(List.of("--addtag", OwnTags.sequence(context.group().group().sequence())));
     arguments.add(origin.fullName());
     var title = "take the classic snapshot %s".formatted(context.in(name));
     return VolumePlans.creation(context, title, name, Condition.Kind.CLASSIC_SNAPSHOT, arguments);

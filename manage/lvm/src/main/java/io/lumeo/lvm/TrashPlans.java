@@ -31,6 +31,9 @@ record TrashPlans(PlanContext context, PlanBuilder builder) {
     }
     var name = trashName(volume);
     var tags = new TreeSet<>(Set.of(OwnTags.trash(volume.name()), OwnTags.trashUntil(until)));
+    if (volume.readOnly()) {
+      tags.add(OwnTags.TRASH_READ_ONLY);
+    }
     builder
         .backUp()
         .step(VolumePlans.tagging(volume, volume.name(), tags, new TreeSet<>()))
@@ -113,14 +116,19 @@ record TrashPlans(PlanContext context, PlanBuilder builder) {
   Draft<Step> delete(Delete change) throws StorageFailure {
     var volume = removable(change.volume());
     change.check(volume.fullName(), volume.tags());
-    wasNotRenamed(volume);
+    checkUnmodified(volume);
     Guards.poolAllowsDeletionOf(context, volume);
     return removal(volume);
   }
 
-  private static void wasNotRenamed(VolumeRow volume) throws Refused {
+  private static void checkUnmodified(VolumeRow volume) throws Refused {
+    if (volume.tags().contains(OwnTags.TRASH_READ_ONLY) && !volume.readOnly()) {
+      throw new Refused(
+          "%s was made writable in the trash and may hold new data; take it out: lumeo trash restore %s"
+              .formatted(volume.fullName(), volume.fullName()));
+    }
     // LVM knows no trash, so a manual rename counts as a restore.
-    if (OwnTags.isInTrash(volume.tags()) && !volume.name().startsWith(TRASH_NAME)) {
+    if (OwnTags.isRenamedInTrash(volume.name(), volume.tags())) {
       throw new Refused(
           "%s was given a name since it went to the trash, so somebody wants it; take it out: lumeo trash restore %s"
               .formatted(volume.fullName(), volume.fullName()));
@@ -174,7 +182,7 @@ record TrashPlans(PlanContext context, PlanBuilder builder) {
     if (OwnTags.trashedNameIn(volume.tags()).isEmpty()) {
       throw new Refused("%s is not in the trash; put it there first".formatted(volume.fullName()));
     }
-    wasNotRenamed(volume);
+    checkUnmodified(volume);
     var until =
         OwnTags.trashedUntilIn(volume.tags())
             .orElseThrow(() ->

@@ -144,6 +144,13 @@ record VolumeRow(Row row, List<SegmentRow> segments, String uuid) {
     return seconds.isPresent() ? Instant.ofEpochSecond(seconds.getAsLong()) : null;
   }
 
+  /// The position of a snapshot in the order of creation. LVM gives a new thin volume a higher id
+  /// than all others of its pool; classic snapshots and replacements have a tag.
+  Optional<Long> sequence() {
+    return OwnTags.sequenceIn(row.list("lv_tags"))
+        .or(() -> isThinSnapshot() ? Optional.of(ThinDelta.id(this)) : Optional.empty());
+  }
+
   Set<String> tags() {
     return new TreeSet<>(row.list("lv_tags"));
   }

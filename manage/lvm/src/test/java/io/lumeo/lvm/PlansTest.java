@@ -517,6 +517,21 @@ class PlansTest {
   }
 
   @Test
+  void aSnapshotThatWasMadeWritableInTheTrashIsNotPurged() throws StorageFailure {
+    host.pool("pool", 200);
+    var old = host.thin("old", "pool", 10).tagged(OwnTags.MANAGED);
+    old.readOnly = true;
+    apply(new Change.Trash(old.uuid, Duration.ZERO));
+    old.readOnly = false;
+
+    for (var removal : List.of(new Change.Purge(old.uuid), new Change.Delete(old.uuid, true))) {
+      assertThatThrownBy(() -> apply(removal)).hasMessageContaining("made writable in the trash");
+    }
+    apply(new Change.RestoreFromTrash(old.uuid));
+    assertThat(old.tags).containsExactly(OwnTags.MANAGED);
+  }
+
+  @Test
   void theTrashGivesBackWhatItWasGivenAndLosesItAfterItsTime() throws StorageFailure {
     host.pool("pool", 200);
     var old = host.thin("old", "pool", 10).tagged(OwnTags.MANAGED, "a=b");

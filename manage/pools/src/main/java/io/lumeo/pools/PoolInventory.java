@@ -189,7 +189,13 @@ final class PoolInventory {
         health,
         capabilities(volume, origin),
         Layout.PLAIN,
-        new Volume.Attributes(address(volume), volume.quotaBytes(), volume.externalOrigin()));
+        new Volume.Attributes(
+            address(volume),
+            volume.quotaBytes(),
+            volume.externalOrigin(),
+            null,
+            null,
+            state.sequence(volume)));
   }
 
   /// Snapshots are served by name but are not listed as exports. So every address is that of the

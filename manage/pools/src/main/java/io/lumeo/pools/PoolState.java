@@ -153,6 +153,12 @@ record PoolState(
     return details == null ? 0 : details.snapshotTime();
   }
 
+  /// The pool's snapshot counter when a snapshot was taken; null for other volumes.
+  @Nullable Long sequence(Volume volume) {
+    var details = index.details.get(volume.name());
+    return details == null || !volume.isSnapshot() ? null : Long.valueOf(details.creationTime());
+  }
+
   List<String> clients(Volume volume) {
     return clients.getOrDefault(volume.name(), List.of());
   }

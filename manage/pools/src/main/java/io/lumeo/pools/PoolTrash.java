@@ -94,16 +94,8 @@ record PoolTrash(PoolState state, PoolDrafting draft, PlanId id) {
   PoolDrafting delete(Delete change) throws StorageFailure {
     var volume = PoolGuards.removable(state, change.volume());
     change.check(volume.name(), volume.tags());
-    wasNotRenamed(volume);
+    OwnTags.checkNotRenamedInTrash(volume.name(), volume.tags());
     return removal(volume);
-  }
-
-  private static void wasNotRenamed(Volume volume) throws Refused {
-    if (OwnTags.isInTrash(volume.tags()) && !volume.name().startsWith(TRASH_NAME)) {
-      throw new Refused(
-          "'%s' was given a name since it went to the trash, so somebody wants it; restore it from there, then trash it again if not"
-              .formatted(volume.name()));
-    }
   }
 
   /// Removes a volume that was found to be one that may go.
@@ -127,7 +119,7 @@ record PoolTrash(PoolState state, PoolDrafting draft, PlanId id) {
     if (OwnTags.trashedNameIn(volume.tags()).isEmpty()) {
       throw new Refused("'%s' is not in the trash; put it there first".formatted(volume.name()));
     }
-    wasNotRenamed(volume);
+    OwnTags.checkNotRenamedInTrash(volume.name(), volume.tags());
     var until =
         OwnTags.trashedUntilIn(volume.tags())
             .orElseThrow(() ->

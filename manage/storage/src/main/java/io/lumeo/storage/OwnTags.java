@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,9 @@ public final class OwnTags {
 
   /// A clone: LVM itself calls it a snapshot like any other.
   public static final String CLONE = "lumeo.clone";
+
+  /// It was read-only when it was moved to the trash.
+  public static final String TRASH_READ_ONLY = "lumeo.trash-read-only";
 
   /// A throw-away clone that an inspection looks into.
   public static final String VERIFY = "lumeo.verify";
@@ -38,12 +42,15 @@ public final class OwnTags {
   private static final String ORIGIN = "lumeo.origin=";
   private static final String CREATED = "lumeo.created=";
   private static final String IDENTITY = "lumeo.id=";
+  private static final String SEQUENCE = "lumeo.sequence=";
   private static final String TRASH = "lumeo.trash=";
   private static final String TRASH_UNTIL = "lumeo.trash-until=";
   private static final String HOLD = "lumeo.hold=";
   private static final String POLICY = "lumeo.policy=";
   private static final String INSTALLATION = "lumeo.installation=";
   private static final String KEY_FILE = "lumeo.key-file=";
+
+  private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}");
 
   private OwnTags() {}
 
@@ -55,6 +62,18 @@ public final class OwnTags {
   /// What it is a snapshot or clone of: LVM forgets it after a merge.
   public static String origin(String uuid) {
     return ORIGIN + uuid;
+  }
+
+  /// Stores [Volume.Attributes#sequence] where the system has no counter of its own.
+  public static String sequence(long number) {
+    return SEQUENCE + number;
+  }
+
+  /// The number in the tag of [#sequence].
+  public static Optional<Long> sequenceIn(Collection<String> tags) {
+    return valueOf(SEQUENCE, tags)
+        .filter(number -> NUMBER.matcher(number).matches())
+        .map(Long::valueOf);
   }
 
   /// Marks the replacement that a rollback creates for the volume or snapshot with this uuid.
@@ -274,6 +293,20 @@ public final class OwnTags {
     }
   }
 
+  /// Whether a volume in the trash has been renamed, which shows that somebody wants it.
+  public static boolean isRenamedInTrash(String name, Collection<String> tags) {
+    return isInTrash(tags) && !name.startsWith("lumeo-trash-");
+  }
+
+  /// Refuses to remove a volume that [was renamed in the trash][#isRenamedInTrash].
+  public static void checkNotRenamedInTrash(String name, Collection<String> tags) throws Refused {
+    if (isRenamedInTrash(name, tags)) {
+      throw new Refused(
+          "'%s' was given a name since it went to the trash, so somebody wants it; restore it from there, then trash it again if not"
+              .formatted(name));
+    }
+  }
+
   /// Refuses to add or remove any of Lumeo's reserved tags.
   ///
   /// @throws Refused naming the first that is
@@ -299,7 +332,7 @@ public final class OwnTags {
 
   /// Whether a tag says that something is in the trash.
   public static boolean isOfTrash(String tag) {
-    return tag.startsWith(TRASH) || isOfTrashTime(tag);
+    return tag.startsWith(TRASH) || isOfTrashTime(tag) || tag.equals(TRASH_READ_ONLY);
   }
 
   /// Whether a tag says until when something is in the trash.
@@ -347,6 +380,7 @@ public final class OwnTags {
         || tag.startsWith(ORIGIN)
         || tag.startsWith(CREATED)
         || tag.startsWith(IDENTITY)
+        || tag.startsWith(SEQUENCE)
         || tag.startsWith(KEY_FILE)
         || isOfTrash(tag);
   }

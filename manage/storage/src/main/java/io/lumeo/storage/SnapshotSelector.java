@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZonedDateTime;
@@ -8,17 +9,24 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Selects a snapshot by name or by time: `photos@monday`, `photos@latest`, `photos@yesterday`,
 /// `photos@2026-12-24`. A day means the newest snapshot at the end of that day. A real name wins
 /// over a time.
 ///
+/// Snapshots are ordered by their [sequence][Volume.Attributes#sequence] where they have one. A
+/// selection that depends on an implausible date is refused.
+///
 /// On a system that holds copies of a volume's snapshots but not the volume, its name selects among
 /// the copies.
 ///
 /// @param now in the zone whose days are meant
 public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
+  /// How far the clocks of two hosts may differ.
+  private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(5);
+
   /// The snapshot that the [path][Address#path] of an address selects.
   public Volume select(String path) throws StorageFailure {
     int at = path.lastIndexOf('@');
@@ -41,6 +49,11 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
     return word.equals("latest") || word.equals("yesterday") || isDay(word);
   }
 
+  /// Whether a date is so far ahead that one of the two clocks must be wrong.
+  public static boolean isInFuture(Instant date, Instant now) {
+    return date.isAfter(now.plus(CLOCK_TOLERANCE));
+  }
+
   private static boolean isDay(String word) {
     return word.matches("\\d{4}-\\d\\d-\\d\\d");
   }
@@ -51,10 +64,27 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
         names.isVolumeOrSnapshot(volume)
             ? names.inventory().snapshotsOf(names.volumeOrSnapshot(volume).uuid()).stream()
             : copiesOf(volume);
-    return snapshots
-        .filter(SnapshotSelector::isReadable)
-        .sorted(Comparator.comparing(SnapshotSelector::takenAt).thenComparing(Volume::name))
-        .toList();
+    var readable = snapshots.filter(SnapshotSelector::isReadable).toList();
+    var uuids = readable.stream().map(Volume::uuid).collect(Collectors.toSet());
+    var distinct =
+        readable.stream()
+            .filter(one -> OwnTags.copiedIn(one.tags()).filter(uuids::contains).isEmpty())
+            .toList();
+    return distinct.stream().sorted(order(distinct)).toList();
+  }
+
+  private static Comparator<Volume> order(List<Volume> all) {
+    var byDate = Comparator.comparing(SnapshotSelector::takenAt).thenComparing(Volume::name);
+    boolean haveSequence =
+        all.stream()
+            .allMatch(one ->
+                one.attributes().sequence() != null
+                    && one.kind() == all.getFirst().kind()
+                    && OwnTags.copiedIn(one.tags()).isEmpty());
+    return haveSequence
+        ? Comparator.comparing((Volume one) -> Objects.requireNonNull(one.attributes().sequence()))
+            .thenComparing(byDate)
+        : byDate;
   }
 
   private Stream<Volume> copiesOf(String volume) throws StorageFailure {
@@ -106,6 +136,7 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
           "%s has no snapshot; take one with 'lumeo snapshot create'"
               .formatted(names.address(names.volumeOrSnapshot(volume)).quoted()));
     }
+    checkDates(end, end.equals(Instant.MAX) ? List.of(all.getLast()) : all);
     return all.reversed().stream()
         .filter(snapshot -> takenAt(snapshot).isBefore(end))
         .findFirst()
@@ -116,5 +147,24 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
                         Words.printable(volume),
                         names.address(all.getFirst()).quoted(),
                         LocalDate.ofInstant(takenAt(all.getFirst()), now.getZone()))));
+  }
+
+  /// Refuses a date in the future, and dates that contradict the order of creation across `end`.
+  private void checkDates(Instant end, List<Volume> oldestFirst) throws StorageFailure.Refused {
+    boolean isPastEnd = false;
+    for (var snapshot : oldestFirst) {
+      var date = takenAt(snapshot);
+      if (isInFuture(date, now.toInstant())) {
+        throw new StorageFailure.Refused(
+            "the selection is ambiguous, because %s is dated in the future (%s); check the clock, and select the snapshot by name"
+                .formatted(names.address(snapshot).quoted(), date));
+      }
+      if (isPastEnd && date.isBefore(end)) {
+        throw new StorageFailure.Refused(
+            "the selection is ambiguous, because %s is dated before an older snapshot; check the clock, and select the snapshot by name"
+                .formatted(names.address(snapshot).quoted()));
+      }
+      isPastEnd = !date.isBefore(end);
+    }
   }
 }

@@ -50,19 +50,22 @@ public record Volume(
   /// @param externalOrigin the file or device that is read where it has not been written
   /// @param exclusiveBytes what deleting it alone would free, where its system keeps count of that
   /// @param dataPool the uuid of the pool whose space it takes, if that is not its own
+  /// @param sequence orders a volume's snapshots of one kind by creation, independently of any
+  ///   clock; meaningless for copies
   public record Attributes(
       @Nullable String address,
       @Nullable Long quotaBytes,
       @Nullable String externalOrigin,
       @Nullable Long exclusiveBytes,
-      @Nullable String dataPool) {
+      @Nullable String dataPool,
+      @Nullable Long sequence) {
     /// Those of a volume whose data are in its own pool.
     public Attributes(
         @Nullable String address,
         @Nullable Long quotaBytes,
         @Nullable String externalOrigin,
         @Nullable Long exclusiveBytes) {
-      this(address, quotaBytes, externalOrigin, exclusiveBytes, null);
+      this(address, quotaBytes, externalOrigin, exclusiveBytes, null, null);
     }
 
     /// Those of a volume whose blocks have to be counted.

@@ -30,6 +30,33 @@ class SnapshotSelectorTest {
   }
 
   @Test
+  void aDateInTheFutureIsOverruledByTheSequenceOrRefused() throws StorageFailure {
+    var future = volume("future", "photos", "2027-04-15T00:00:00Z");
+    var ordered = among(PHOTOS, numbered(future, 1), numbered(MONDAY, 2));
+
+    assertThat(ordered.select("photos@latest").name()).isEqualTo("monday");
+    for (var path : List.of("photos@latest", "photos@yesterday")) {
+      assertThatThrownBy(() -> among(PHOTOS, future, MONDAY).select(path))
+          .isInstanceOf(StorageFailure.Refused.class)
+          .hasMessageContaining("photos@future is dated in the future");
+    }
+  }
+
+  @Test
+  void aClockThatWasSetBackDoesNotChangeTheOrder() throws StorageFailure {
+    var selector = among(PHOTOS, numbered(MIDNIGHT, 1), numbered(MONDAY, 2));
+
+    assertThat(selector.select("photos@latest").name()).isEqualTo("monday");
+    assertThatThrownBy(() -> selector.select("photos@yesterday"))
+        .hasMessageContaining("dated before an older snapshot");
+  }
+
+  private static Volume numbered(Volume snapshot, long sequence) {
+    return Records.with(
+        snapshot, "attributes", new Volume.Attributes(null, null, null, null, null, sequence));
+  }
+
+  @Test
   void aNameWinsOverATime() throws StorageFailure {
     var called = volume("latest", "photos", "2026-03-02T00:00:00Z");
 

@@ -374,12 +374,25 @@ abstract class OperationsSuite {
     place.write("before");
     snapshot("quiet", "good", tags());
     place.write("after");
-    var outcome = apply(new Change.RollBack(uuid("quiet"), uuid("good"), true, "safety"));
+    var quiet = uuid("quiet");
+    var good = uuid("good");
+    var outcome = apply(new Change.RollBack(quiet, good, true, "safety"));
     assertThat(outcome.result()).isEqualTo(Result.DONE);
     assertThat(place.holds(uuid("quiet"), "before")).isTrue();
     assertThat(place.holds(uuid("quiet"), "after")).isFalse();
     assertThat(place.holds(uuid("safety"), "after")).isTrue();
-    assertThat(volume("good").isSnapshot()).isTrue();
+    assertThat(volume("safety").attributes().sequence())
+        .isGreaterThan(volume("good").attributes().sequence());
+
+    apply(new Change.RollBack(quiet, uuid("safety"), true, null));
+    assertThat(place.holds(quiet, "after")).isTrue();
+    apply(new Change.RollBack(quiet, good, true, null));
+    assertThat(place.holds(quiet, "after")).isFalse();
+    assertThat(volume("quiet")).returns(quiet, Volume::uuid).returns(null, Volume::origin);
+    assertThat(volume("good")).returns(good, Volume::uuid).returns(true, Volume::isSnapshot);
+    assertThat(List.of(volume("good"), volume("safety")))
+        .extracting(Volume::origin)
+        .containsOnly(quiet);
   }
 
   @Test

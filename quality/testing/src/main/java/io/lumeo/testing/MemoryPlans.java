@@ -232,10 +232,12 @@ final class MemoryPlans {
     return Draft.of(
         origin.group,
         "take the classic snapshot " + change.name(),
-        () ->
-            add(origin, change.name(), Volume.Kind.CLASSIC_SNAPSHOT, null, change.tags())
-                    .storeBytes =
-                bytes);
+        () -> {
+          var snapshot =
+              add(origin, change.name(), Volume.Kind.CLASSIC_SNAPSHOT, null, change.tags());
+          snapshot.storeBytes = bytes;
+          snapshot.readOnly = change.readOnly();
+        });
   }
 
   private static MemoryStore.ThinPool thinPoolOf(MemoryStore.Content origin) throws Refused {

@@ -44,7 +44,8 @@ public final class SampleDataPool {
         List.of(
             pool("names", Records.with(plain, "dataPool", "data"), 1), pool("data", plain, 1000)),
         List.of(
-            Records.with(db, "attributes", new Volume.Attributes(null, null, null, null, "data"))),
+            Records.with(
+                db, "attributes", new Volume.Attributes(null, null, null, null, "data", null))),
         List.of(),
         List.of());
   }

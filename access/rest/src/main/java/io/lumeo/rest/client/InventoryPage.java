@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// @param rows one for each volume of the page
 public record InventoryPage(Inventory system, List<Volume> templates, List<Row> rows) {
   private static final Row BLANK =
-      new Row(0, "", "", null, null, 0, Collections.emptySortedSet(), null);
+      new Row(0, "", "", null, null, 0, Collections.emptySortedSet(), null, null);
 
   /// What differs from volume to volume.
   ///
@@ -34,7 +34,8 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Row> 
       @Nullable Instant createdAt,
       long usedBytes,
       SortedSet<String> tags,
-      @Nullable String address) {
+      @Nullable String address,
+      @Nullable Long sequence) {
 
     private static Row of(Volume volume, int template) {
       var data = volume.data();
@@ -46,7 +47,8 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Row> 
           volume.createdAt(),
           data == null ? 0 : data.usedBytes(),
           volume.tags(),
-          volume.attributes().address());
+          volume.attributes().address(),
+          volume.attributes().sequence());
     }
 
     private boolean fitsOneOf(List<Volume> templates) {
@@ -84,7 +86,8 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Row> 
               attributes.quotaBytes(),
               attributes.externalOrigin(),
               attributes.exclusiveBytes(),
-              attributes.dataPool()));
+              attributes.dataPool(),
+              sequence));
     }
   }
 

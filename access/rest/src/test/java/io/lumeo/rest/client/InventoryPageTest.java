@@ -37,7 +37,7 @@ class InventoryPageTest {
             "tags",
             new TreeSet<>(List.of("tag-" + number)),
             "attributes",
-            new Volume.Attributes("nbd://host/" + number, 1L, "/base", 2L, "data")));
+            new Volume.Attributes("nbd://host/" + number, 1L, "/base", 2L, "data", (long) number)));
   }
 
   @Test

@@ -24,16 +24,17 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
   Plan plan(Change change, PlanId id) throws StorageFailure {
     // First: whatever changes while the plan is made then counts as after it.
     long sequence = masters.get().sequence();
-    var draft = draft(change, id);
+    var draft = draft(change, id, sequence);
     var batch = draft.batch();
     if (batch.isPresent()) {
       describe(masters.call(draft.what(), new AdminRequest.Preview(batch.get())), draft);
     }
-    return draft.plan(system, change, masters.uuid(), sequence);
+    return draft.plan(system, change, masters.uuid());
   }
 
-  private Drafting draft(Change change, PlanId id) throws StorageFailure {
-    return new ClusterPlanner(masters.uuid(), masters::find, new Drafting(id)).plan(change);
+  private Drafting draft(Change change, PlanId id, long sequence) throws StorageFailure {
+    return new ClusterPlanner(masters.uuid(), masters::find, new Drafting(id, sequence))
+        .plan(change);
   }
 
   private static void describe(Explanation.Effect effect, Drafting draft) throws StorageFailure {
@@ -67,8 +68,8 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
     if (plan.isEmpty()) {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
-    var draft = draft(plan.change(), new PlanId(plan.id()));
-    var again = draft.plan(system, plan.change(), plan.pool(), plan.sequence());
+    var draft = draft(plan.change(), new PlanId(plan.id()), plan.sequence());
+    var again = draft.plan(system, plan.change(), plan.pool());
     if (!again.steps().equals(plan.steps())
         || !again.preconditions().equals(plan.preconditions())) {
       throw new StorageFailure.Moved(

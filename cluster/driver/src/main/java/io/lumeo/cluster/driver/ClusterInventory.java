@@ -124,7 +124,12 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         capabilities(volume),
         new Layout(1, volume.options().replicas()),
         new Volume.Attributes(
-            address(volume), null, null, volume.uniqueBytes() < 0 ? null : volume.uniqueBytes()));
+            address(volume),
+            null,
+            null,
+            volume.uniqueBytes() < 0 ? null : volume.uniqueBytes(),
+            null,
+            OwnTags.sequenceIn(volume.tags()).orElse(null)));
   }
 
   private static Volume.Kind kind(VolumeInfo volume) {

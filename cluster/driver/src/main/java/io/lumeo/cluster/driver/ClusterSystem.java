@@ -249,9 +249,10 @@ final class ClusterSystem implements StorageSystem {
       return StorageSystem.super.preview(change);
     }
     var pool = look.inventory().pools().getFirst();
-    return new ClusterPlanner(pool.uuid(), catalogue(look), new Drafting(newPlanId()))
+    return new ClusterPlanner(
+            pool.uuid(), catalogue(look), new Drafting(newPlanId(), pool.sequence()))
         .plan(change)
-        .plan(name, change, pool.uuid(), pool.sequence());
+        .plan(name, change, pool.uuid());
   }
 
   @Override

@@ -55,9 +55,9 @@ record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
       OwnTags.checkOfNew(change.tags());
       var origin = volumes.get(change.volume());
       var name = change.name();
-      snapshots.add(
-          new VolumeChange.SnapshotOf(
-              origin.uuid(), draft.made(name), name, draft.newTags(change.tags(), origin.uuid())));
+      var tags = draft.newTags(change.tags(), origin.uuid());
+      tags.add(OwnTags.sequence(draft.sequence()));
+      snapshots.add(new VolumeChange.SnapshotOf(origin.uuid(), draft.made(name), name, tags));
       draft.touching(origin).expect("a snapshot '%s' of '%s'", name, origin.name());
       if (changes.size() == 1) {
         title = "take snapshot '%s' of '%s'".formatted(name, origin.name());

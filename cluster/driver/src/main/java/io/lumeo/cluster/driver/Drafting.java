@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("AnnotateFormatMethod")
 final class Drafting {
   private final PlanId id;
+  private final long sequence;
   private final List<String> preconditions = new ArrayList<>();
   private final List<Plan.Step> steps = new ArrayList<>();
   private final List<String> expected = new ArrayList<>();
@@ -32,8 +33,14 @@ final class Drafting {
   private final SortedSet<String> volumes = new TreeSet<>();
   private final SortedMap<String, Long> sizesBefore = new TreeMap<>();
 
-  Drafting(PlanId id) {
+  /// @param sequence the masters' sequence number when the plan was made
+  Drafting(PlanId id, long sequence) {
     this.id = id;
+    this.sequence = sequence;
+  }
+
+  long sequence() {
+    return sequence;
   }
 
   PlanId id() {
@@ -134,7 +141,7 @@ final class Drafting {
     return String.join(", ", steps.stream().map(Plan.Step::title).toList());
   }
 
-  Plan plan(String system, Change change, String pool, long sequence) {
+  Plan plan(String system, Change change, String pool) {
     return new Plan(
         id.text(),
         system,

@@ -84,12 +84,14 @@ record TrashPlans(Catalogue volumes, Drafting draft) {
         throw new Refused("'%s' stays in the trash until %s".formatted(volume.name(), until));
       }
     }
+    OwnTags.checkNotRenamedInTrash(volume.name(), volume.tags());
     return draft.delete(volume).note("nothing brings it back");
   }
 
   Drafting delete(Change.Delete change) throws StorageFailure {
     var volume = unheld(change.volume());
     change.check(volume.name(), volume.tags());
+    OwnTags.checkNotRenamedInTrash(volume.name(), volume.tags());
     return draft.delete(volume).note("nothing brings it back");
   }
 

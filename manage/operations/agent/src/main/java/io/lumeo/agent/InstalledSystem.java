@@ -1,5 +1,6 @@
 package io.lumeo.agent;
 
+import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.CheckResult;
@@ -109,7 +110,12 @@ final class InstalledSystem extends ForwardingSystem {
   private Change.CreateSnapshot signedSnapshot(Change.CreateSnapshot c) {
     var name = isShared && OwnTags.isOfPolicy(c.tags()) ? ownName(c.name()) : c.name();
     return new Change.CreateSnapshot(
-        c.volume(), name, c.store(), c.active(), c.readOnly(), signed(c.tags()));
+        c.volume(),
+        name,
+        c.store(),
+        c.active(),
+        c.readOnly(),
+        signed(SnapshotTags.createdAs(c.tags(), name, c.readOnly())));
   }
 
   private String ownName(String name) {

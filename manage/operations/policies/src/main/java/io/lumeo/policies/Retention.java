@@ -144,6 +144,11 @@ public final class Retention {
         keep(snapshot, "no policy made it");
       } else if (!owner.equals(policy.id())) {
         keep(snapshot, "it belongs to policy " + owner);
+      } else if (snapshot.is(SnapshotFacts.State.MODIFIED)) {
+        keep(snapshot, "it was renamed or made writable");
+        warnings.add(
+            "snapshot %s was renamed or made writable and will be released from its policy"
+                .formatted(snapshot.name()));
       } else if (created == null) {
         keep(snapshot, "nobody can say when it was made");
       } else if (created.isAfter(now)) {

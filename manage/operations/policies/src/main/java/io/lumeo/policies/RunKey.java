@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
+import java.util.Optional;
 
 /// The idempotency key of a run: a policy never runs twice for one instant, even across restarts.
 ///
@@ -21,6 +22,14 @@ public record RunKey(String policy, Instant scheduledAt) {
   /// UTC, where no hour comes twice and the order of names is the order of time.
   public String snapshotName(String volume) {
     return volume + "-" + policy + "-" + UTC.format(scheduledAt);
+  }
+
+  /// The same without the repetition, if the policy is named after the volume:
+  /// `web-20260329T010000Z` for policy `web`, `web-daily-20260329T010000Z` for policy `web-daily`.
+  public Optional<String> shortSnapshotName(String volume) {
+    return (policy + "-").startsWith(volume.toLowerCase(Locale.ROOT) + "-")
+        ? Optional.of(volume + policy.substring(volume.length()) + "-" + UTC.format(scheduledAt))
+        : Optional.empty();
   }
 
   /// `nightly@2026-03-29T01:00:00Z`.

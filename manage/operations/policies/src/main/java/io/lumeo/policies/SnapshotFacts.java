@@ -34,6 +34,8 @@ public record SnapshotFacts(
     MERGING,
     /// It is being verified.
     UNDER_INSPECTION,
+    /// It was renamed or made writable, so it may be in use as something else.
+    MODIFIED,
     /// Its store overflowed. Nothing can be read from it.
     INVALID
   }
@@ -52,7 +54,7 @@ public record SnapshotFacts(
 
   /// Whether it will be there, and readable, if nobody deletes it.
   boolean canBeCountedOn() {
-    return !is(State.MERGING) && !is(State.INVALID);
+    return !is(State.MERGING) && !is(State.INVALID) && !is(State.MODIFIED);
   }
 
   boolean is(State state) {

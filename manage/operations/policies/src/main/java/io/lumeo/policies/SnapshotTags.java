@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.EnumSet;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The tags that record a snapshot's policy, run and volume. They survive renames, moves to another
@@ -22,6 +23,8 @@ public final class SnapshotTags {
   private static final String HOLD = "lumeo.hold=";
   private static final String CLASS = "lumeo.class=";
   private static final String GROUP = "lumeo.group=";
+  private static final String NAME = "lumeo.name=";
+  private static final String WRITABLE = "lumeo.writable";
 
   private SnapshotTags() {}
 
@@ -46,6 +49,40 @@ public final class SnapshotTags {
     var tags = of(new RunKey(id, run.scheduledAt()), snapshot.volume(), snapshot.classes());
     tags.remove(OwnTags.MANAGED); // whoever makes it says so
     return tags;
+  }
+
+  /// Adds the name and permission with which a policy's snapshot is created, for [#isModified]. The
+  /// tags of other snapshots are returned unchanged.
+  public static SortedSet<String> createdAs(SortedSet<String> tags, String name, boolean readOnly) {
+    var all = new TreeSet<>(tags);
+    if (OwnTags.isOfPolicy(tags)) {
+      all.removeIf(tag -> tag.startsWith(NAME));
+      all.add(NAME + name);
+      if (!readOnly) {
+        all.add(WRITABLE);
+      }
+    }
+    return all;
+  }
+
+  /// Whether a policy's snapshot was renamed or made writable. Its policy must not delete it then.
+  public static boolean isModified(Volume snapshot) {
+    var tags = snapshot.tags();
+    var name = value(tags, NAME);
+    if (name == null || OwnTags.isArriving(tags)) {
+      return false;
+    }
+    return !name.equals(OwnTags.trashedNameIn(tags).orElse(snapshot.name()))
+        || OwnTags.isRenamedInTrash(snapshot.name(), tags)
+        || !(snapshot.readOnly() || tags.contains(WRITABLE));
+  }
+
+  /// Those of `tags` that assign a snapshot to its policy.
+  public static SortedSet<String> ownership(SortedSet<String> tags) {
+    var own = new TreeSet<>(tags);
+    own.removeIf(tag ->
+        Stream.of(POLICY, SCHEDULED, CLASS, GROUP, NAME, WRITABLE).noneMatch(tag::startsWith));
+    return own;
   }
 
   /// Whether it is a copy that came from a host.
@@ -91,6 +128,9 @@ public final class SnapshotTags {
     }
     if (merging) {
       states.add(SnapshotFacts.State.MERGING);
+    }
+    if (isModified(snapshot)) {
+      states.add(SnapshotFacts.State.MODIFIED);
     }
     if (underInspection) {
       states.add(SnapshotFacts.State.UNDER_INSPECTION);

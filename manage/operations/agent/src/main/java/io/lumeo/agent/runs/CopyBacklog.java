@@ -6,6 +6,7 @@ import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.SnapshotSelector;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -123,7 +124,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
         .map(VolumeSelection::facts)
         .forEach(copy -> {
           var created = copy.createdAt();
-          if (created != null) {
+          if (created != null && !SnapshotSelector.isInFuture(created, here.takenAt())) {
             newest.merge(copy.volume(), created, (a, b) -> a.isAfter(b) ? a : b);
           }
         });

@@ -11,6 +11,7 @@ import io.lumeo.copies.Copied;
 import io.lumeo.copies.CopyProposal;
 import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
@@ -22,7 +23,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.function.Function;
 
 /// Copies a snapshot to another host on behalf of an author. Each change on either host is audited,
@@ -60,7 +60,7 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
             "%s is in that pool itself, and whatever happens to it happens to a copy there; name another pool"
                 .formatted(name));
       }
-      var all = new TreeSet<>(tags);
+      var all = SnapshotTags.createdAs(tags, called, true);
       all.add(OwnTags.copiedFrom(from.name(), volumeOf(inventory, snapshot)));
       return new Job(
           from, name, to, new CopyRequest(snapshot.uuid(), to.pool().uuid(), called, all, holder));

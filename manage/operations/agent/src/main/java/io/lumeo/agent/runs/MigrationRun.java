@@ -231,7 +231,9 @@ public record MigrationRun(
       HostSetup host, Inventory seen, Volume volume, String wanted, SortedSet<String> tags)
       throws StorageFailure {
     var name = new CopyTarget(host, seen, seen.pool(volume.pool()).orElseThrow()).freeName(wanted);
-    var change = new Change.CreateSnapshot(volume.uuid(), name, null, false, true, tags);
+    var change =
+        new Change.CreateSnapshot(
+            volume.uuid(), name, null, false, true, SnapshotTags.createdAs(tags, name, true));
     return make(host, change, volume.uuid());
   }
 
@@ -380,6 +382,10 @@ public record MigrationRun(
       try {
         if (volume.tags().containsAll(hold)) {
           apply(host, new Change.SetTags(volume.uuid(), new TreeSet<>(), hold));
+        }
+        if (SnapshotTags.isModified(volume)) {
+          apply(host, RetentionRun.release(volume));
+          throw new StorageFailure.Refused("it was renamed or made writable");
         }
         apply(host, new Change.Delete(volume.uuid()));
       } catch (StorageFailure.Refused | StorageFailure.Busy kept) {

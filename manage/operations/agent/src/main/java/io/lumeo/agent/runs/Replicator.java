@@ -228,6 +228,9 @@ public final class Replicator {
     private void lookAfter(HostSetup target) throws StorageFailure, IOException {
       new PlanRecovery(target, context.state()).settleAsGuest();
       var seen = target.system().outline();
+      for (var copy : RetentionRun.modified(copies, seen)) {
+        new RetentionRun(context).release(target, copy);
+      }
       var plan =
           RetentionRun.plan(copies, seen, Set.of(), context.now(), context.clockMoved().get());
       for (var verdict : plan.verdicts().reversed()) {

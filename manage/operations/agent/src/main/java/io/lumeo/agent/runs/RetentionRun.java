@@ -1,6 +1,8 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.Intent;
 import io.lumeo.agent.RunContext;
 import io.lumeo.policies.Retention;
 import io.lumeo.policies.RetentionPlan;
@@ -8,6 +10,8 @@ import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -19,12 +23,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /// Deletes the snapshots that a policy no longer keeps, following [#plan]. Dry runs and
 /// explanations show the same plan.
 public final class RetentionRun {
   private static final Set<SnapshotFacts.State> LOST = Set.of(SnapshotFacts.State.INVALID);
+
+  private static final System.Logger LOG = System.getLogger(RetentionRun.class.getName());
 
   private final RunContext context;
 
@@ -82,6 +89,10 @@ public final class RetentionRun {
     for (var snapshot : left) {
       if (LOST.containsAll(snapshot.states())) {
         report.add(snapshot.name(), delete(inventory, snapshot, "its policy is gone"));
+      } else if (snapshot.states().contains(SnapshotFacts.State.MODIFIED)) {
+        report.add(
+            snapshot.name(),
+            release(context.host(), inventory.volume(snapshot.uuid()).orElseThrow()));
       }
     }
     return report;
@@ -114,11 +125,58 @@ public final class RetentionRun {
     var report = new RunReport();
     for (var verdict : plan.verdicts().reversed()) {
       if (!verdict.keep() && !context.isStopping()) {
-        var reason = String.join("; ", verdict.reasons());
-        report.add(verdict.snapshot().name(), delete(inventory, verdict.snapshot(), reason));
+        if (!report.lines().isEmpty() && !context.isDry()) {
+          // A long batch leaves time to rename the snapshots at its end.
+          inventory = context.system().outline();
+        }
+        if (inventory
+            .volume(verdict.snapshot().uuid())
+            .filter(SnapshotTags::isModified)
+            .isEmpty()) {
+          var reason = String.join("; ", verdict.reasons());
+          report.add(verdict.snapshot().name(), delete(inventory, verdict.snapshot(), reason));
+        }
       }
     }
+    for (var snapshot : modified(policy, inventory)) {
+      report.add(snapshot.name(), release(context.host(), snapshot));
+    }
     return report;
+  }
+
+  /// The snapshots to release from a policy. One without capabilities cannot be changed now: a
+  /// rollback may have renamed it for a merge.
+  static List<Volume> modified(ResolvedPolicy policy, Inventory inventory) {
+    return CopyBacklog.made(policy, inventory).stream()
+        .filter(snapshot -> SnapshotTags.isModified(snapshot) && !snapshot.capabilities().isEmpty())
+        .toList();
+  }
+
+  /// Releases a snapshot from its policy, with a warning in the result, the audit log and the log.
+  ActionResult release(HostSetup host, Volume snapshot) throws IOException {
+    var owner = VolumeSelection.facts(snapshot).owner();
+    var warning =
+        "warning: %s was renamed or made writable, so policy %s has released it; delete it yourself when it is no longer needed"
+            .formatted(snapshot.name(), owner);
+    var intent =
+        Intent.scheduled("policy:" + owner, "snapshot.release", host.name(), snapshot.uuid())
+            .called(snapshot.name());
+    var result =
+        context
+            .state()
+            .changes()
+            .attempt(host.system(), intent, release(snapshot), warning, Progress.none());
+    if (!result.isGood() || context.isDry()) {
+      return result;
+    }
+    LOG.log(System.Logger.Level.WARNING, warning);
+    return new ActionResult.Done(Outcome.Result.DONE, warning);
+  }
+
+  /// The change that releases a snapshot from its policy.
+  static Change release(Volume snapshot) {
+    return new Change.SetTags(
+        snapshot.uuid(), new TreeSet<>(), SnapshotTags.ownership(snapshot.tags()));
   }
 
   private static List<Change.CreateSnapshot> snapshotsIn(Change change) {

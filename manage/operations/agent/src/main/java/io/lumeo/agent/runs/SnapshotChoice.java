@@ -223,11 +223,34 @@ sealed interface SnapshotChoice {
           Retention.classesAt(snapshots, policy.retention(), volume.uuid(), context.now());
       var tags = SnapshotTags.of(key, volume.uuid(), classes);
       tags.remove(OwnTags.MANAGED); // the system adds it
-      var name = inventory.snapshotNames(volume.pool()).safe(key.snapshotName(volume.name()));
+      var name = name();
       return new Make(
           new Change.CreateSnapshot(
-              volume.uuid(), name, store, settings().active(), settings().readOnly(), tags),
+              volume.uuid(),
+              name,
+              store,
+              settings().active(),
+              settings().readOnly(),
+              SnapshotTags.createdAs(tags, name, settings().readOnly())),
           reason);
+    }
+
+    /// The short name, unless another volume, policy or snapshot could have it too.
+    private String name() {
+      var names = inventory.snapshotNames(volume.pool());
+      return key.shortSnapshotName(volume.name())
+          .map(names::safe)
+          .filter(_ ->
+              policy.volumes(context.name(), inventory).stream()
+                  .allMatch(other ->
+                      other.uuid().equals(volume.uuid())
+                          || key.shortSnapshotName(other.name()).isEmpty()))
+          .filter(_ ->
+              context.configuration().policyIds().stream()
+                  .noneMatch(other -> policy.id().endsWith("-" + other)))
+          .filter(
+              name -> inventory.volumes().stream().noneMatch(other -> other.name().equals(name)))
+          .orElseGet(() -> names.safe(key.snapshotName(volume.name())));
     }
 
     private SnapshotSettings settings() {

@@ -251,6 +251,9 @@ final class SnapshotRun {
   /// Deletes a snapshot for good, since the trash frees nothing. One that was seen in the trash
   /// stays if somebody has restored it since.
   private ActionResult delete(Volume snapshot, String reason) throws IOException {
+    if (SnapshotTags.isModified(snapshot)) {
+      return context.refuse(intent("snapshot.purge", snapshot), "it was renamed or made writable");
+    }
     var change = new Change.Delete(snapshot.uuid(), OwnTags.isInTrash(snapshot.tags()));
     return context.attempt(intent("snapshot.purge", snapshot), change, reason);
   }

@@ -229,7 +229,7 @@ public final class SnapshotScheduler {
     }
     var plan =
         RetentionRun.plan(policy, seen, context.inspected(), now, context.clockMoved().get());
-    if (plan.deletions().isEmpty()) {
+    if (plan.deletions().isEmpty() && RetentionRun.modified(policy, seen).isEmpty()) {
       retainedAt.put(policy.id(), now);
       context.resolve(CLEAN_UP_FAILED, policy.id());
     } else {

@@ -3,6 +3,7 @@ package io.lumeo.agent.runs;
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.RunContext;
 import io.lumeo.configuration.TrashSettings;
+import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
@@ -78,6 +79,7 @@ public final class TrashRun {
     var longest = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT ? given.classic() : given.thin();
     return OwnTags.isInTrash(volume.tags())
         && OwnTags.isOfPolicy(volume.tags())
+        && !SnapshotTags.isModified(volume)
         && OwnTags.trashedUntilIn(volume.tags())
             .filter(until -> !until.isAfter(now.plus(longest)))
             .isPresent();

@@ -14,6 +14,7 @@ import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Progress;
+import io.lumeo.storage.SnapshotSelector;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.io.IOException;
@@ -45,7 +46,8 @@ public final class VerificationRun {
     this.progress = progress;
   }
 
-  /// A policy's newest usable snapshot of a volume.
+  /// A policy's newest usable snapshot of a volume. One that is dated in the future must not hide
+  /// the others.
   public static Optional<SnapshotFacts> newest(
       Inventory inventory, ResolvedPolicy policy, String volume) {
     return VolumeSelection.snapshots(inventory, Set.of()).stream()
@@ -53,11 +55,15 @@ public final class VerificationRun {
             policy.id().equals(snapshot.owner())
                 && volume.equals(snapshot.volume())
                 && isUsable(snapshot))
-        .max(Comparator.comparing(VerificationRun::createdAt));
+        .max(
+            Comparator.comparing((SnapshotFacts snapshot) ->
+                    !SnapshotSelector.isInFuture(createdAt(snapshot), inventory.takenAt()))
+                .thenComparing(VerificationRun::createdAt));
   }
 
   private static boolean isUsable(SnapshotFacts snapshot) {
     return snapshot.createdAt() != null
+        && !snapshot.states().contains(SnapshotFacts.State.MODIFIED)
         && !snapshot.states().contains(SnapshotFacts.State.MERGING)
         && !snapshot.states().contains(SnapshotFacts.State.INVALID);
   }

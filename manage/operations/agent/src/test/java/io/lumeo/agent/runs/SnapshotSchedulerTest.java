@@ -177,6 +177,76 @@ class SnapshotSchedulerTest {
   }
 
   @Test
+  void aRenamedOrWritableSnapshotIsReleasedWithAWarningAndNeverDeleted() throws Exception {
+    var protection = protection();
+    var terms = nightly();
+    runNightly(protection, terms, 3);
+    var uuids = snapshots().stream().map(Volume::uuid).toList();
+    system.apply(system.plan(new Change.Rename(uuids.getFirst(), "wanted")), Progress.none());
+    system.setReadOnly(uuids.getLast(), false);
+
+    for (var day = 4; day <= 9; day++) {
+      at("2026-03-0%dT01:00:00Z".formatted(day));
+      protection.round(terms);
+    }
+
+    assertThat(snapshots())
+        .hasSize(5)
+        .filteredOn(snapshot -> !OwnTags.isOfPolicy(snapshot.tags()))
+        .extracting(Volume::uuid)
+        .containsExactlyInAnyOrderElementsOf(uuids);
+    assertThat(place.results("snapshot.release"))
+        .containsExactly(AuditResult.DONE, AuditResult.DONE);
+    assertThat(place.records("snapshot.release").getFirst().entry().reason())
+        .contains("warning: wanted was renamed or made writable");
+  }
+
+  @Test
+  void aModifiedSnapshotIsNotDeletedToFreeSpace() throws Exception {
+    runNightly(protection(), nightly(), 4);
+    var oldest = snapshots().getFirst();
+    system.setReadOnly(oldest.uuid(), false);
+    system.write(home, 5 * GIB);
+    var terms =
+        policies(
+            "- {id: nightly, volumes: [{name: home}], schedule: 0 1 * * *, minimumFree: {amount: 99%, action: delete-oldest}, retention: {minimum: 1}}");
+
+    at("2026-03-05T01:00:00Z");
+    protection().round(terms);
+
+    assertThat(names()).containsExactly(oldest.name(), "home-nightly-20260304T010000Z");
+  }
+
+  @Test
+  void snapshotsThatAPolicyCreatesWritableExpire() throws Exception {
+    runNightly(
+        protection(),
+        policies(
+            "- {id: p, volumes: [{name: home}], schedule: 0 1 * * *, snapshot: {readOnly: false}, retention: {daily: 1, weekly: 0, monthly: 0}}"),
+        4);
+
+    assertThat(names()).containsExactly("home-p-20260303T010000Z", "home-p-20260304T010000Z");
+  }
+
+  @Test
+  void aNameRepeatsTheVolumeOnlyToAvoidACollision() throws Exception {
+    runNightly(
+        protection(),
+        policies(
+            """
+            - {id: home, volumes: [{name: home}], schedule: 0 1 * * *}
+            - {id: home-2, volumes: [{name: home}], schedule: 0 1 * * *}
+            - {id: mail-daily, volumes: [{name: mail}], schedule: 0 1 * * *}
+            - {id: daily, volumes: [{name: mail}], schedule: 0 1 * * *}
+            """),
+        2);
+
+    assertThat(names())
+        .map(name -> name.replace("-20260302T010000Z", ""))
+        .containsExactlyInAnyOrder("home", "home-2", "mail-mail-daily", "mail-daily");
+  }
+
+  @Test
   void aRestartMakesNoRunTwiceAndAccountsForThoseMissed() throws Exception {
     var terms = nightly();
     protection().round(terms);
