@@ -39,6 +39,12 @@ record HostState(
                 || isUsedExternally(pool));
   }
 
+  /// Whether the kernel has stopped writing a thin pool's metadata.
+  boolean isReadOnly(VolumeRow pool) {
+    return status.get(pool.uuid()) instanceof TargetStatus.ThinPool running
+        && running.mode() == TargetStatus.ThinPool.Mode.READ_ONLY;
+  }
+
   /// Whether LVM and the kernel disagree about the transaction id of the pool with this uuid.
   boolean hasTransactionMismatch(String pool) {
     return status.get(pool) instanceof TargetStatus.ThinPool running

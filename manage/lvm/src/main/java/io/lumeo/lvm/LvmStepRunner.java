@@ -309,6 +309,13 @@ final class LvmStepRunner implements StepRunner<Step> {
 
   @Override
   public Optional<String> damage() throws StorageFailure {
+    if (draft.steps().stream().noneMatch(step -> step.isDestructive() && !step.harmless())) {
+      return Optional.empty();
+    }
+    return rejectedTransaction().or(this::failedMerge);
+  }
+
+  private Optional<String> failedMerge() {
     for (var step : draft.steps()) {
       if (step.done() instanceof Condition.Merging merge && hasFailed(merge)) {
         return Optional.of(
@@ -316,9 +323,7 @@ final class LvmStepRunner implements StepRunner<Step> {
                 .formatted(merge.name()));
       }
     }
-    return draft.steps().stream().anyMatch(step -> step.isDestructive() && !step.harmless())
-        ? rejectedTransaction()
-        : Optional.empty();
+    return Optional.empty();
   }
 
   /// LVM hides the snapshot whether its merge waits or has failed.

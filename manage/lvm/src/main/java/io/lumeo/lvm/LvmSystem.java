@@ -201,7 +201,7 @@ public final class LvmSystem implements StorageSystem {
 
   @Override
   public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
-    return new ThinDelta(host, metadataSnapshots)
+    return new ThinDelta(host, metadataSnapshots, openParts)
         .between(context(snapshot, newId()), snapshot, base);
   }
 
@@ -305,6 +305,7 @@ public final class LvmSystem implements StorageSystem {
       case Change.CreateVolume c when c.keyFile() != null -> toEncrypt(c.keyFile());
       case Change.Unlock c -> toEncrypt(c.keyFile());
       case Change.Lock _ -> toEncrypt(null);
+      case Change.CreateClone c -> toSnapshot(c.source(), state);
       case Change.CreateSnapshot c -> toSnapshot(c.volume(), state);
       case Change.RollBack c when c.safetySnapshot() != null -> toSnapshot(c.volume(), state);
       default -> PlanInputs.NONE;
@@ -312,13 +313,15 @@ public final class LvmSystem implements StorageSystem {
   }
 
   private PlanInputs toSnapshot(String uuid, HostState state) throws StorageFailure {
-    var thick = state.report().volume(uuid).filter(volume -> !volume.isThin());
+    var origin = state.report().volume(uuid);
+    var thick = origin.filter(volume -> !volume.isThin());
     return new PlanInputs(
         Map.of(),
         Set.of(),
         Map.of(),
         hasCacheVolume(uuid, state) ? reader.version() : null,
-        thick.isEmpty() ? null : reader.bootReferences().of(thick.get()).orElse(null));
+        thick.isEmpty() ? null : reader.bootReferences().of(thick.get()).orElse(null),
+        origin.isEmpty() ? List.of() : new LayeredMounts(host).above(origin.get()));
   }
 
   private static boolean hasCacheVolume(String uuid, HostState state) throws StorageFailure {

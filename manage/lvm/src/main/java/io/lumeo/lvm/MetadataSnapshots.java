@@ -95,9 +95,14 @@ record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks) {
     }
   }
 
+  /// Whether a reservation could fill the metadata.
+  static boolean isTooFull(VolumeRow pool) {
+    return pool.metadataPercent().orElse(0) > MOST_METADATA_PERCENT;
+  }
+
   private static void hasRoom(HostState state, VolumeRow pool) throws StorageFailure.Refused {
     Guards.poolIsHealthy(state, pool);
-    if (pool.metadataPercent().orElse(0) > MOST_METADATA_PERCENT) {
+    if (isTooFull(pool)) {
       throw new StorageFailure.Refused(
           "the metadata of %s are more than %d %% full, and would fill while they are read; extend them first"
               .formatted(pool.fullName(), MOST_METADATA_PERCENT));

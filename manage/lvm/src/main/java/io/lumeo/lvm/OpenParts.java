@@ -1,10 +1,12 @@
 package io.lumeo.lvm;
 
+import io.lumeo.commands.Command;
 import io.lumeo.storage.ChangeLocks;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StateFiles;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Units;
 import io.lumeo.storage.VolumeParts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,6 +57,22 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
       try (cleanup) {
         throw e;
       }
+    }
+  }
+
+  /// Reads a device through a temporary read-only mapping. Tools that open a device exclusively can
+  /// open the mapping even while a thin pool holds the device.
+  <T> T throughMapping(
+      PlanId id, String device, long sizeBytes, MetadataSnapshots.Reading<T> reading)
+      throws StorageFailure {
+    var name = PREFIX + id.text().toLowerCase(Locale.ROOT);
+    try (var _ = locks.take(name, "parts of " + device);
+        DeviceParts.Cleanup _ = () -> release(name)) {
+      mark(name, Optional.empty());
+      host.expectSuccess(
+          Command.of("dmsetup", "create", name, "--readonly")
+              .reading("0 " + sizeBytes / Units.SECTOR_BYTES + " linear " + device + " 0\n"));
+      return reading.from("/dev/mapper/" + name);
     }
   }
 

@@ -1,8 +1,11 @@
 package io.lumeo.lvm;
 
+import io.lumeo.commands.FileSystemFreeze;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.Plan;
+import io.lumeo.storage.Words;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -54,6 +57,26 @@ final class PlanBuilder {
       }
     }
     return this;
+  }
+
+  /// Adds an `lvcreate` step that runs while the file systems of [LayeredMounts] are frozen.
+  PlanBuilder frozenStep(Step creation) {
+    var mounts = context.inputs().layeredMounts();
+    var arguments = new ArrayList<>(creation.arguments());
+    // LVM would block while it writes its own backup to a frozen /etc/lvm.
+    boolean defersBackup = mounts.stream().anyMatch(Path.of("/etc/lvm")::startsWith);
+    if (defersBackup) {
+      arguments.add(arguments.indexOf("-s"), "-An");
+    }
+    mounts.forEach(
+        mount -> note("%s is frozen while the snapshot is taken", Words.printable(mount)));
+    step(creation.running(FileSystemFreeze.around(mounts, arguments)));
+    return defersBackup
+        ? step(
+            Step.harmless(
+                "renew LVM's backup of " + context.groupName(),
+                LvmCommand.of("vgcfgbackup", context.groupName())))
+        : this;
   }
 
   /// Adds steps that back up the group's metadata to Lumeo's backup folder, under a [BackupName].

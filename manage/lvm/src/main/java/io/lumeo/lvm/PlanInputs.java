@@ -1,6 +1,7 @@
 package io.lumeo.lvm;
 
 import io.lumeo.lvm.HostState.Content;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -13,12 +14,14 @@ import org.jspecify.annotations.Nullable;
 /// @param version of the host's LVM; null where the change does not depend on it
 /// @param bootReference how the host finds the origin of a classic snapshot at boot, if that is by
 ///   its UUID or label
+/// @param layeredMounts the mount points to freeze for a snapshot: see [LayeredMounts]
 record PlanInputs(
     Map<String, Content> devices,
     Set<String> missingTools,
     Map<String, String> backups,
     @Nullable LvmVersion version,
-    @Nullable String bootReference) {
+    @Nullable String bootReference,
+    List<String> layeredMounts) {
 
   static final PlanInputs NONE = new PlanInputs(Map.of(), Set.of(), Map.of());
 
@@ -29,6 +32,6 @@ record PlanInputs(
   }
 
   PlanInputs(Map<String, Content> devices, Set<String> missingTools, Map<String, String> backups) {
-    this(devices, missingTools, backups, null, null);
+    this(devices, missingTools, backups, null, null, List.of());
   }
 }

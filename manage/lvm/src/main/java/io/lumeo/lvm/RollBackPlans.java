@@ -87,7 +87,7 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
     Guards.snapshotNameIsFree(context, name);
     if (snapshot.isThin()) {
       Guards.poolAdmitsSnapshotOf(context, volume);
-      builder.step(
+      builder.frozenStep(
           SnapshotPlans.thinSnapshot(
               context, volume.name(), volume.uuid(), name, false, true, List.of()));
     } else {
@@ -95,7 +95,8 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
       long extents = context.extents(snapshot.sizeBytes());
       context.checkRoom(extents, List.of());
       SnapshotPlans.warnOfBoot(context, builder, volume);
-      builder.step(SnapshotPlans.classicSnapshot(context, volume, name, extents, false, List.of()));
+      builder.frozenStep(
+          SnapshotPlans.classicSnapshot(context, volume, name, extents, false, List.of()));
     }
     builder.expect("%s keeps what %s holds now", context.in(name), volume.fullName());
   }

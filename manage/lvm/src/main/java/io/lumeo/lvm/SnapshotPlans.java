@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Plans for snapshots and clones.
 ///
-/// They freeze no file system: LVM does so when it suspends the origin, and an earlier manual
-/// freeze makes the snapshot fail half-built.
+/// They freeze only [LayeredMounts]. LVM freezes a file system directly on the origin, where an
+/// earlier manual freeze makes the snapshot fail half-built.
 record SnapshotPlans(PlanContext context, PlanBuilder builder) {
   /// More classic snapshots than that make each write of their origin a slow one.
   private static final int MANY_CLASSIC_SNAPSHOTS = 2;
@@ -61,7 +61,8 @@ record SnapshotPlans(PlanContext context, PlanBuilder builder) {
     Guards.poolAdmitsSnapshotOf(context, source);
     return builder
         .backUp()
-        .step(thinSnapshot(context, source.name(), source.uuid(), name, active, readOnly, tags))
+        .frozenStep(
+            thinSnapshot(context, source.name(), source.uuid(), name, active, readOnly, tags))
         .expect("a thin %s %s of %s", kind, context.in(name), source.fullName())
         .expect("no data space is taken until one of the two is written to")
         .note(
@@ -124,7 +125,7 @@ record SnapshotPlans(PlanContext context, PlanBuilder builder) {
     return builder
         .precondition("%s is free for the store of %s", context.groupName(), context.size(extents))
         .backUp()
-        .step(
+        .frozenStep(
             classicSnapshot(
                 context, origin, change.name(), extents, change.readOnly(), change.tags()))
         .expect("a classic snapshot %s of %s", context.in(change.name()), origin.fullName())

@@ -70,6 +70,11 @@ record Step(
         : Optional.empty();
   }
 
+  Step running(List<String> newArguments) {
+    return new Step(
+        title, newArguments, input, undo, requires, done, harmless, goodExits, deadline);
+  }
+
   Step undoneBy(List<String> newUndo) {
     return new Step(
         title, arguments, input, newUndo, requires, done, harmless, goodExits, deadline);

@@ -4,12 +4,14 @@ import io.lumeo.commands.Command;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.StorageFailure;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Compares two thin devices of one pool with `thin_delta`; [ThinDeltaParser] parses the output.
 ///
 /// @param metadataSnapshots keeps the metadata readable
-record ThinDelta(HostCommands host, MetadataSnapshots metadataSnapshots) {
+record ThinDelta(HostCommands host, MetadataSnapshots metadataSnapshots, OpenParts openParts) {
   /// Where a thin snapshot differs from another one of its pool.
   ///
   /// @param snapshot its uuid
@@ -25,12 +27,20 @@ record ThinDelta(HostCommands host, MetadataSnapshots metadataSnapshots) {
               .formatted(first.fullName(), second.fullName()));
     }
     var parser = new ThinDeltaParser(base == null ? 0 : second.sizeBytes());
-    metadataSnapshots.during(
-        context.host(),
-        context.volume(first.poolUuid()),
-        metadata ->
-            host.expectSuccess(
-                command(metadata, id(first), id(second)).within(Step.SHORT).to(parser)));
+    var pool = context.volume(first.poolUuid());
+    if (context.host().isReadOnly(pool)) {
+      compareInPlace(context, pool, id(first), id(second), parser);
+    } else if (base == null && MetadataSnapshots.isTooFull(pool)) {
+      // The holes cannot be listed safely, so a first copy reads everything.
+      return new Delta(List.of(new Extent(0, first.sizeBytes())), List.of());
+    } else {
+      metadataSnapshots.during(
+          context.host(),
+          pool,
+          metadata ->
+              host.expectSuccess(
+                  command(metadata, id(first), id(second)).within(Step.SHORT).to(parser)));
+    }
     var delta = parser.delta();
     return new Delta(
         Extent.tidy(delta.written(), first.sizeBytes()),
@@ -55,5 +65,31 @@ record ThinDelta(HostCommands host, MetadataSnapshots metadataSnapshots) {
         "--thin2",
         Long.toString(second),
         metadata);
+  }
+
+  /// A read-only pool cannot reserve a metadata snapshot, and needs none while it stays read-only.
+  private void compareInPlace(
+      PlanContext context, VolumeRow pool, long first, long second, ThinDeltaParser parser)
+      throws StorageFailure {
+    openParts.throughMapping(
+        context.id(),
+        "/dev/mapper/" + pool.deviceName() + "_tmeta",
+        Math.min(pool.metadataBytes(), Guards.LARGEST_METADATA_BYTES),
+        metadata ->
+            host.expectSuccess(
+                Command.of(
+                        "thin_delta",
+                        "--thin1",
+                        Long.toString(first),
+                        "--thin2",
+                        Long.toString(second),
+                        metadata)
+                    .within(Step.SHORT)
+                    .to(parser)));
+    var after = new KernelStatus(host).read(context.host().report()).get(pool.uuid());
+    if (!Objects.equals(after, context.host().status().get(pool.uuid()))) {
+      throw new StorageFailure.Moved(
+          "%s changed while its metadata were read; copy again".formatted(pool.fullName()));
+    }
   }
 }

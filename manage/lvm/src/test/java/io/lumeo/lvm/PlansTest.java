@@ -228,7 +228,7 @@ class PlansTest {
     var plan = system.plan(change);
     assertThat(commands(plan))
         .containsExactly(
-            "lvcreate -s -l 11 -pr -n s --addtag a=b --addtag lumeo.managed --addtag lumeo.origin=%s --addtag lumeo.run=ID vg/data"
+            "lvcreate -s -l 11 -pr -n s --addtag a=b --addtag lumeo.managed --addtag lumeo.origin=%s --addtag lumeo.run=ID --addtag lumeo.sequence=7 vg/data"
                 .formatted(data.uuid));
     var outcome = system.apply(plan, Progress.none());
     assertThat(outcome.result()).isEqualTo(Result.DONE);

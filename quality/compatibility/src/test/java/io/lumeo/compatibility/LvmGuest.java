@@ -195,25 +195,34 @@ final class LvmGuest implements AutoCloseable {
   /// in use. `dmsetup` would do it too, in a minute.
   void fillMetadata(String pool, long blocks) {
     for (long used = metadataBlocks(pool); used < blocks; used = metadataBlocks(pool)) {
-      rig.run(
-              "perl",
-              "-e",
-              """
-              my ($pool, $from, $to) = @ARGV;
-              open(my $control, "+<", "/dev/mapper/control") or die $!;
-              for my $id ($from .. $to) {
-                my $message = pack("x312 x8 a*", "create_thin $id\\0");
-                # struct dm_ioctl of linux/dm-ioctl.h and its number DM_TARGET_MSG
-                substr($message, 0, 176) =
-                  pack("L3 L2 L l L3 Q a128", 4, 0, 0, length($message), 312, (0) x 5, 0, $pool);
-                ioctl($control, 0xC138FD0E, $message) or die "create_thin $id: $!";
-              }
-              """,
-              "vg-" + pool + "-tpool",
-              10_000 + used,
-              10_000 + blocks - 1)
-          .expectSuccess();
+      createThinDevices(pool, 10_000 + used, 10_000 + blocks - 1).expectSuccess();
     }
+  }
+
+  /// Fills a pool's metadata until the kernel makes the pool read-only.
+  void exhaustMetadata(String pool) {
+    assertThat(createThinDevices(pool, 20_000, 30_000).exit()).isNotZero();
+    assertThat(output("dmsetup status vg-%s-tpool", pool)).contains(" ro ");
+  }
+
+  private Tool.Result createThinDevices(String pool, long firstId, long lastId) {
+    return rig.run(
+        "perl",
+        "-e",
+        """
+        my ($pool, $from, $to) = @ARGV;
+        open(my $control, "+<", "/dev/mapper/control") or die $!;
+        for my $id ($from .. $to) {
+          my $message = pack("x312 x8 a*", "create_thin $id\\0");
+          # struct dm_ioctl of linux/dm-ioctl.h and its number DM_TARGET_MSG
+          substr($message, 0, 176) =
+            pack("L3 L2 L l L3 Q a128", 4, 0, 0, length($message), 312, (0) x 5, 0, $pool);
+          ioctl($control, 0xC138FD0E, $message) or die "create_thin $id: $!";
+        }
+        """,
+        "vg-" + pool + "-tpool",
+        firstId,
+        lastId);
   }
 
   /// Makes a file system on `/dev/vg/NAME` and mounts it at `/mnt/NAME`.

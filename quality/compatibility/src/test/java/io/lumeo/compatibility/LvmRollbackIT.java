@@ -5,13 +5,21 @@ import static io.lumeo.compatibility.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Commands;
+import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Health;
+import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -116,6 +124,81 @@ class LvmRollbackIT {
           .hasMessageContaining("the merge of snap has failed");
       assertThat(guest.system.outline().volume("worn/safety")).isPresent();
       assertThat(guest.system.unfinished()).isEmpty();
+    }
+  }
+
+  @Test
+  void aReadOnlyPoolRefusesDeletionsAndItsSnapshotsAreRescued() throws IOException, StorageFailure {
+    try (var guest = LvmGuest.boot(folder, 300)) {
+      guest.shell(
+          """
+          echo 'activation { monitoring=0 }' >/run/lvm-system/lvmlocal.conf
+          lvcreate -q -T -L 32M -V 64M -n data vg/pool
+          lvcreate -q -T -L 32M vg/rescue
+          """);
+      var data = guest.uuid("data");
+      for (var name : List.of("one", "two")) {
+        write(guest, name);
+        guest.apply(new Change.CreateSnapshot(data, name, null, false, true, none()));
+      }
+      write(guest, "new");
+      guest.exhaustMetadata("pool");
+
+      var one = guest.uuid("one");
+      for (var change :
+          List.of(new Change.RollBack(data, one, false, null), new Change.Delete(one))) {
+        assertThatThrownBy(() -> guest.apply(change))
+            .isInstanceOf(Refused.class)
+            .hasMessageContaining("the metadata of vg/pool");
+      }
+      assertThat(guest.output("head -c 3 /dev/vg/data")).isEqualTo("new");
+
+      var copier =
+          new SnapshotCopier(guest.system, guest.system, (_, change) -> guest.apply(change));
+      for (var name : List.of("one", "two")) {
+        var request =
+            new CopyRequest(
+                guest.uuid(name), guest.uuid("rescue"), name + "-copy", none(), "rescue");
+        assertThat(copier.copy(request, Progress.none()).carriedBytes()).isEqualTo(64 << 10);
+        guest.shell(
+            "lvchange -ay -K vg/%1$s vg/%1$s-copy; cmp /dev/vg/%1$s /dev/vg/%1$s-copy", name);
+      }
+      assertThat(guest.output("dmsetup ls")).doesNotContain("lumeo-parts");
+    }
+  }
+
+  @Test
+  void aPoolThatTurnsReadOnlyAfterTheLastCheckFailsTheRollback()
+      throws IOException, StorageFailure {
+    try (var guest = LvmGuest.boot(folder, 100)) {
+      guest.shell(
+          """
+          echo 'activation { monitoring=0 }' >/run/lvm-system/lvmlocal.conf
+          lvcreate -q -T -L 32M -V 8M -n data vg/pool
+          lvcreate -q -s -n old vg/data
+          """);
+      guest.system =
+          guest.another(real ->
+              new Commands() {
+                @Override
+                public String host() {
+                  return real.host();
+                }
+
+                @Override
+                public CommandResult run(Command command)
+                    throws CommandFailure, InterruptedException {
+                  if (command.arguments().contains("--merge")) {
+                    guest.exhaustMetadata("pool");
+                  }
+                  return real.run(command);
+                }
+              });
+
+      assertThatThrownBy(() ->
+              guest.apply(new Change.RollBack(guest.uuid("data"), guest.uuid("old"), false, null)))
+          .isInstanceOf(StorageFailure.CommandFailed.class)
+          .hasMessageContaining("transaction ids differ");
     }
   }
 }

@@ -5,6 +5,7 @@ import static io.lumeo.compatibility.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.commands.FileSystemFreeze;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.StoreSize;
 import io.lumeo.storage.Health;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -277,6 +279,56 @@ class LvmSnapshotsIT {
         .isInstanceOf(Refused.class)
         .hasMessageContaining("is suspended");
     guest.shell("dmsetup resume vg-data");
+  }
+
+  @Test
+  void aFileSystemIsFrozenThroughTheLayersAboveItsVolume() throws IOException, StorageFailure {
+    try (var guest = LvmGuest.boot(folder, 300)) {
+      guest.rig.loadEncryption();
+      guest.shell(
+          """
+          lvcreate -q -T -L 100M -V 40M -n secret vg/pool
+          lvcreate -q -y -L 20M -n image vg
+          head -c 64 /dev/urandom >/run/key
+          cryptsetup luksFormat -q --key-file /run/key /dev/vg/secret
+          cryptsetup open --key-file /run/key /dev/vg/secret plain
+          loop=$(losetup --find --show /dev/vg/image)
+          mkdir -p /mnt/secret '/mnt/an image'
+          mkfs.ext4 -q /dev/mapper/plain; mount /dev/mapper/plain /mnt/secret
+          mkfs.ext4 -q $loop; mount $loop '/mnt/an image'
+          echo closed | tee /mnt/secret/file '/mnt/an image/file'
+          """);
+
+      guest.apply(snapshot(guest, "secret", "thin", null));
+      guest.apply(
+          new Change.CreateSnapshot(
+              guest.uuid("image"), "classic", new StoreSize.OfOrigin(50), true, true, none()));
+
+      assertThat(guest.volume("classic").readOnly()).isTrue();
+      guest.shell("cryptsetup open --key-file /run/key /dev/vg/thin thin");
+      for (var device : List.of("/dev/mapper/thin", "/dev/vg/classic")) {
+        assertThat(guest.output("debugfs -R 'cat /file' %s", device)).isEqualTo("closed");
+        assertThat(guest.output("dumpe2fs -h %s", device)).doesNotContain("needs_recovery");
+      }
+
+      // A hook's freeze stays.
+      guest.shell("fsfreeze -f /mnt/secret");
+      guest.apply(snapshot(guest, "secret", "hooked", null));
+      guest.shell("fsfreeze -u /mnt/secret");
+
+      // The write blocks unless the file system is thawed after its process group was killed.
+      var killed =
+          FileSystemFreeze.around(
+              List.of("/mnt/secret"),
+              List.of("sh", "-c", "until pgrep -x head; do :; done; kill -9 0"));
+      assertThat(
+              guest
+                  .rig
+                  .run(Stream.concat(Stream.of("setsid", "-w"), killed.stream()).toArray())
+                  .exit())
+          .isNotZero();
+      guest.shell("echo thawed >/mnt/secret/file");
+    }
   }
 
   /// LVM freezes by itself, which kernels before 6.8 refuse where somebody has done so already. By

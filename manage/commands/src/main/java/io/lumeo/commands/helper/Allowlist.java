@@ -1,6 +1,7 @@
 package io.lumeo.commands.helper;
 
 import io.lumeo.commands.Command;
+import io.lumeo.commands.FileSystemFreeze;
 import io.lumeo.commands.MountSandbox;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -82,6 +83,7 @@ public final class Allowlist {
     types.put("ENTRY", Pattern.quote("%p\\0%y\\0%l\\0"));
     types.put("MOUNT_SCRIPT", Pattern.quote(MountSandbox.MOUNT_SCRIPT));
     types.put("RANGE_SCRIPT", Pattern.quote(MountSandbox.RANGE_SCRIPT));
+    types.put("FREEZE_SCRIPT", Pattern.quote(FileSystemFreeze.SCRIPT));
     types.put("MODE", "r[ow]");
     types.put("ATTACHED", INSPECTIONS + "/" + PLAN + "-volume");
     types.put("SHOWN", INSPECTIONS + "/" + PLAN + "-volume/" + PLAN + "-volume");
@@ -111,7 +113,7 @@ public final class Allowlist {
       lvm fullreport --config {CONFIG} [-qq|--all|--foreign|--reportformat json|--configreport {FIELDS} -o {FIELDS}]*
       lvm pvs --config {CONFIG} -a --noheadings -o {FIELDS}
       lvm lvmconfig --type full --config global{} [--metadataprofile {NAME}]* {SETTING}+
-      lvm lvcreate --config {CONFIG} [-y|-s|-T|-Wy|-ky|-kn|-K|-pr|-l {NUMBER}|-V {SIZE}|-L {SIZE}|-n {NAME}|-c {SIZE}|--thinpool {VOLUME}|--thinpool {NAME}|--type thin|--type thin-pool|--metadataprofile {NAME}|--discards {NAME}|--addtag {TAG}]* [{VOLUME}|{NAME}|{DEVICE}]*
+      [sh -c {FREEZE_SCRIPT} sh {PLACE}]* lvm lvcreate --config {CONFIG} [-y|-An|-s|-T|-Wy|-ky|-kn|-K|-pr|-l {NUMBER}|-V {SIZE}|-L {SIZE}|-n {NAME}|-c {SIZE}|--thinpool {VOLUME}|--thinpool {NAME}|--type thin|--type thin-pool|--metadataprofile {NAME}|--discards {NAME}|--addtag {TAG}]* [{VOLUME}|{NAME}|{DEVICE}]*
       lvm lvextend --config {CONFIG} [-l {NUMBER}|--poolmetadatasize {SIZE}]* {VOLUME} [{DEVICE}]*
       lvm lvremove --config {CONFIG} -y {VOLUME}
       lvm lvrename --config {CONFIG} {NAME} {NAME} {NAME}
@@ -167,6 +169,8 @@ public final class Allowlist {
       test -b {DEVICE}
       blockdev --getsize64 {DEVICE}
       lsblk --json --inverse --paths --output NAME,KNAME,TYPE,RO,STATE -- {DEVICE}+
+      lsblk --json --paths --output NAME,MAJ:MIN,MOUNTPOINT -- {DEVICE}
+      losetup --noheadings --output NAME --associated {DEVICE}
       grep -H -s . -- {DEVICE_STATE}+
       dmsetup status --target multipath
       grep -H -s -i -e uuid -e label -- /etc/fstab /etc/crypttab /proc/cmdline

@@ -209,7 +209,7 @@ class SnapshotSchedulerTest {
     system.write(home, 5 * GIB);
     var terms =
         policies(
-            "- {id: nightly, volumes: [{name: home}], schedule: 0 1 * * *, minimumFree: {amount: 99%, action: delete-oldest}, retention: {minimum: 1}}");
+            "- {id: nightly, volumes: [{name: home}], schedule: 0 1 * * *, minimumFree: {amount: 99%, action: delete-oldest}, retention: {minKeep: 1}}");
 
     at("2026-03-05T01:00:00Z");
     protection().round(terms);
