@@ -285,6 +285,7 @@ class LvmSnapshotsIT {
   void aFileSystemIsFrozenThroughTheLayersAboveItsVolume() throws IOException, StorageFailure {
     try (var guest = LvmGuest.boot(folder, 300)) {
       guest.rig.loadEncryption();
+      guest.rig.loadLoop();
       guest.shell(
           """
           lvcreate -q -T -L 100M -V 40M -n secret vg/pool

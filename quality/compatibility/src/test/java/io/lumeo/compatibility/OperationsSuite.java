@@ -396,6 +396,20 @@ abstract class OperationsSuite {
   }
 
   @Test
+  void aRenamedSnapshotOfAPolicyCountsAsModified() throws Exception {
+    var tags =
+        SnapshotTags.createdAs(
+            SnapshotTags.of(new RunKey("renaming", SCHEDULED), uuid("quiet"), tags()),
+            "given",
+            true);
+    apply(new Change.CreateSnapshot(uuid("quiet"), "given", null, true, true, tags));
+    assertThat(SnapshotTags.isModified(volume("given"))).isFalse();
+    apply(new Change.Rename(uuid("given"), "chosen"));
+    assertThat(SnapshotTags.isModified(volume("chosen"))).isTrue();
+    remove(uuid("chosen"));
+  }
+
+  @Test
   void aCloneOfASnapshotIsAVolumeOfItsOwn() throws Exception {
     place.write("shared");
     snapshot("quiet", "source", tags());
