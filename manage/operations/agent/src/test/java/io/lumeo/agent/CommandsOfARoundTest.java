@@ -76,7 +76,7 @@ class CommandsOfARoundTest {
   }
 
   @Test
-  void eachSnapshotOfARunTakesFourCommands() throws Exception {
+  void eachSnapshotOfARunTakesSixCommands() throws Exception {
     place.time.pass(Duration.ofMinutes(59));
     agent.work.snapshot();
     ran.clear();
@@ -86,12 +86,16 @@ class CommandsOfARoundTest {
         .containsExactly(
             "lvm fullreport", // What is due, and may it be taken?
             "grep", // Is it found by its UUID at boot?
+            "lsblk", // Is it mounted through another device?
             "lvm fullreport",
+            "lsblk",
             "lvm vgcfgbackup",
             "lvm lvcreate",
             "lvm fullreport",
             "ls",
+            "lsblk", // Is it mounted through another device?
             "lvm fullreport",
+            "lsblk",
             "lvm vgcfgbackup",
             "lvm lvcreate",
             "lvm fullreport",
