@@ -190,6 +190,15 @@ class CephPlansTest {
   }
 
   @Test
+  void aSnapshotThatWasRenamedInTheTrashIsNotPurged() throws StorageFailure {
+    ceph.apply(new Change.Trash(monday, DAY));
+    ceph.rbd("snap", "rename", "rbd/db@" + ceph.volume(monday).name(), "rbd/db@wanted");
+    now = now.plus(DAY);
+
+    expectRefused(new Change.Purge(monday), Refused.class, "somebody wants it");
+  }
+
+  @Test
   void aFullPoolOnlyRemovesAndRaisesItsQuota() throws StorageFailure {
     host.rbd.quotaBytes = MIB;
     host.rbd.flags.add("full_quota");

@@ -324,8 +324,8 @@ public final class SnapshotCopier {
   private void hold(Volume snapshot, String holder) throws StorageFailure {
     var tag = OwnTags.hold(holder);
     if (!snapshot.tags().contains(tag)) {
-      applier.complete(
-          source,
+      changeHold(
+          snapshot,
           new Change.SetTags(snapshot.uuid(), new TreeSet<>(List.of(tag)), new TreeSet<>()));
     }
   }
@@ -340,8 +340,20 @@ public final class SnapshotCopier {
       if (other.tags().contains(tag)
           && originOf(other).equals(originOf(copied))
           && takenAt(other).isBefore(takenAt(copied))) {
-        applier.complete(
-            source, new Change.SetTags(other.uuid(), new TreeSet<>(), new TreeSet<>(List.of(tag))));
+        changeHold(
+            other, new Change.SetTags(other.uuid(), new TreeSet<>(), new TreeSet<>(List.of(tag))));
+      }
+    }
+  }
+
+  /// A read-only or full pool may be unable to store a hold. That must not prevent the rescue of
+  /// its data: without the hold, at worst the next copy is a full one.
+  private void changeHold(Volume snapshot, Change.SetTags change) throws StorageFailure {
+    try {
+      applier.complete(source, change);
+    } catch (Refused | StorageFailure.OutOfSpace refusal) {
+      if (source.outline().pool(snapshot.pool()).filter(pool -> !pool.health().isOk()).isEmpty()) {
+        throw refusal;
       }
     }
   }

@@ -51,6 +51,7 @@ class CopiesBetweenPoolsTest {
   private final class Place implements PoolAccess {
     private final Path directory;
     private final PoolSystem system;
+    private boolean readOnly;
     private Instant now = Instant.parse("2026-03-01T12:00:00Z");
 
     Place(String name, int dataBytes) throws IOException {
@@ -64,7 +65,10 @@ class CopiesBetweenPoolsTest {
 
     @Override
     public OpenPool connect() throws IOException {
-      return OpenPool.open(PoolFiles.in(directory));
+      var files = PoolFiles.in(directory);
+      return readOnly
+          ? new OpenPool(Volumes.openReadOnly(files), Serving.NOBODY)
+          : OpenPool.open(files);
     }
 
     @Override
@@ -134,6 +138,17 @@ class CopiesBetweenPoolsTest {
             new CopyRequest(
                 snapshot.uuid(), there.pool(), snapshot.name(), new TreeSet<>(), "copies"),
             progress);
+  }
+
+  @Test
+  void aSnapshotIsRescuedFromAReadOnlyPool() throws Exception {
+    here.write(0, BLOCK, new Random(1));
+    var snapshot = here.snapshot("s");
+    here.readOnly = true;
+
+    copy(snapshot, Progress.none());
+
+    assertThat(there.content("s")).isEqualTo(here.content("s"));
   }
 
   @SeededTest(seeds = 3)
