@@ -641,6 +641,17 @@ public final class Pool implements Closeable {
     }
   }
 
+  /// How many of the data blocks `[begin, end)` are used.
+  public long usedDataBlocks(long begin, long end) throws IOException {
+    state.lock();
+    try {
+      state.requireReadable();
+      return metadata().usedDataBlocks(begin, end);
+    } finally {
+      state.unlock();
+    }
+  }
+
   /// The state now, without a commit.
   public PoolStatus status() {
     state.lock();

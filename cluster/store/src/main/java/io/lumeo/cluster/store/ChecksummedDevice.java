@@ -35,7 +35,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
   }
 
   /// So many bytes of data have one byte of checksum.
-  private static final int RATIO = PAGE / Integer.BYTES;
+  static final int RATIO = PAGE / Integer.BYTES;
 
   /// The file of checksums gets its space in steps of this size.
   private static final int ALLOCATION_BYTES = 64 << 10;

@@ -135,6 +135,7 @@ public final class LoggedStore implements ExtentStore {
       pool.extendData(format.capacityBytes());
     }
     this.space = new Space(pool, files);
+    space.reserve();
     this.transactions = new Transactions(pool, journal, space, health);
   }
 

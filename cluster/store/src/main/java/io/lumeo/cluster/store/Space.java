@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.thin.Pool;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.util.List;
 
 /// The space of a store. A write claims the data blocks that it may need before it begins, so that
 /// it is refused whole and not halfway. Thread-safe.
@@ -48,6 +49,43 @@ final class Space {
 
   long snapshotTicksLeft() {
     return snapshotTicksLeft;
+  }
+
+  /// Reserves file system space for everything that is overwritten in place. A sparse copy of the
+  /// files has lost it wherever they hold zeroes. Without enough space the store still opens, since
+  /// it may hold the only replicas.
+  void reserve() throws IOException {
+    try {
+      for (var part : List.of(Part.LOG, Part.METADATA, Part.EXTENTS)) {
+        var file = files.get(part);
+        if (file.sizeBytes() > 0) {
+          file.allocate(0, file.sizeBytes());
+        }
+      }
+      reserveUsedBlocks(0, totalBlocks);
+    } catch (StorageException.OutOfSpace e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "cannot reserve the space of a store, so a write may take it offline: {0}",
+          e.getMessage());
+    }
+  }
+
+  /// Bisects the range, so that a long run of used blocks takes few system calls.
+  private void reserveUsedBlocks(long begin, long end) throws IOException {
+    long used = pool.usedDataBlocks(begin, end);
+    if (used == end - begin) {
+      long offset = begin * blockBytes;
+      long length = used * blockBytes;
+      files.get(Part.DATA).allocate(offset, length);
+      files
+          .get(Part.CHECKSUMS)
+          .allocate(offset / ChecksummedDevice.RATIO, length / ChecksummedDevice.RATIO);
+    } else if (used > 0) {
+      long middle = (begin + end) / 2;
+      reserveUsedBlocks(begin, middle);
+      reserveUsedBlocks(middle, end);
+    }
   }
 
   /// Claims blocks for a write that touches `touchedBlocks`; counts exactly only when space is

@@ -14,8 +14,10 @@ import io.lumeo.testing.Fault;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.SmallDisk;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -26,6 +28,35 @@ class LoggedStoreTest {
 
   private LoggedStore open(long blocks) throws IOException {
     return LoggedStore.open(dir, blocks * BLOCK, GEOMETRY);
+  }
+
+  @Test
+  void aSparseCopyGetsItsReservedSpaceBack(@TempDir Path copy) throws Exception {
+    try (var store = open(64)) {
+      store.create(1, 0, HEADER);
+      store.zero(1, 0, 3 * BLOCK, false);
+    }
+    run("cp", "-a", "--sparse=always", dir + "/.", copy.toString());
+    assertThat(allocatedBytes(copy, Part.DATA)).isLessThan(BLOCK);
+
+    LoggedStore.open(copy, 64L * BLOCK, GEOMETRY).close();
+
+    for (var part : List.of(Part.LOG, Part.METADATA, Part.EXTENTS)) {
+      assertThat(allocatedBytes(copy, part))
+          .isGreaterThanOrEqualTo(Files.size(copy.resolve(part.fileName())));
+    }
+    assertThat(allocatedBytes(copy, Part.DATA)).isBetween(3L * BLOCK, 4L * BLOCK);
+  }
+
+  private static long allocatedBytes(Path store, Part part) throws Exception {
+    return 512 * Long.parseLong(run("stat", "-c", "%b", store.resolve(part.fileName()).toString()));
+  }
+
+  private static String run(String... command) throws Exception {
+    var process = new ProcessBuilder(command).start();
+    var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).isZero();
+    return output.strip();
   }
 
   @SeededTest(seeds = 2, nightly = 20)
