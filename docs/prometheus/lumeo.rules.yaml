@@ -763,6 +763,16 @@ groups:
           summary: "The masters of a cluster have no majority: {{ $labels.host }}"
           description: "Nothing can be changed or repaired, and a volume stops as soon as it needs a decision."
           next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: MastersRolledBack
+        expr: "lumeo_trouble{code=\"masters-rolled-back\"} >= 1"
+        for: 120s
+        labels:
+          severity: critical
+          threshold: "1"
+        annotations:
+          summary: "The masters of a cluster were rolled back: {{ $labels.host }}"
+          description: "The cluster serves nothing and deletes nothing until the masters are restored."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
       - alert: DataUnavailable
         expr: "lumeo_trouble{code=\"data-unavailable\"} >= 1"
         for: 120s

@@ -213,7 +213,7 @@ tests:
           - exp_labels: {cluster: "a", node: "n1", disk: "d", severity: "warning"}
             exp_annotations:
               summary: "Disk d of n1 has failed"
-              description: "Its replicas are made again elsewhere. Replace it."
+              description: "Its replicas are made again elsewhere. Free space if its file system is full; otherwise replace it."
   - name: "SnapshotClockLow"
     interval: 30s
     input_series:

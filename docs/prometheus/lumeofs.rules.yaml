@@ -106,7 +106,7 @@ groups:
           severity: warning
         annotations:
           summary: "Disk {{ $labels.disk }} of {{ $labels.node }} has failed"
-          description: "Its replicas are made again elsewhere. Replace it."
+          description: "Its replicas are made again elsewhere. Free space if its file system is full; otherwise replace it."
       - alert: SnapshotClockLow
         expr: lumeofs_disk_snapshot_ticks_left < 1000000
         for: 5m

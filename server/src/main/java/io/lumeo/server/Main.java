@@ -113,6 +113,10 @@ public final class Main {
             "Gets the credentials of a further administrator, for a token.",
             () -> new ClusterJoinCommand(console)),
         new Entry(
+            "cluster export-master",
+            "Makes a backup from one stopped master, to recover without a leader.",
+            () -> new ClusterExportMasterCommand(environment, console)),
+        new Entry(
             "cluster restore-master",
             "Unpacks a backup for a stopped master, which begins with it at its next start.",
             () -> new ClusterRestoreMasterCommand(environment, console)),

@@ -5,6 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A failure that a caller can meet, each with its own type. The message is one line and says what
@@ -38,6 +40,12 @@ public abstract sealed class StorageException extends IOException {
 
     public OutOfSpace(String message) {
       super(message);
+    }
+
+    /// Whether `failure` is one of these, or was caused by one.
+    public static boolean isCauseOf(Throwable failure) {
+      return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+          .anyMatch(OutOfSpace.class::isInstance);
     }
   }
 

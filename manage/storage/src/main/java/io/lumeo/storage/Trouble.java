@@ -74,6 +74,7 @@ public enum Trouble {
 
   // Of systems that have several nodes.
   NO_MAJORITY,
+  MASTERS_ROLLED_BACK,
   DATA_UNAVAILABLE,
   NODE_DOWN,
   DISK_FAILED,

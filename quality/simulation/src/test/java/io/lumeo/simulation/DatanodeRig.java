@@ -267,6 +267,7 @@ final class DatanodeRig {
               new HangingLoop(loop),
               network.from(name, new Peer(Peer.Role.DATANODE, name), loop),
               tuning.apply(settings),
+              new MemoryMarkerStore(),
               disks);
       network.listen(name, loop, started);
       started.start();

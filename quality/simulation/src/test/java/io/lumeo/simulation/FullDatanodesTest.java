@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -26,6 +27,19 @@ class FullDatanodesTest {
   private static final String THICK = "reserved";
   private static final int THICK_EXTENTS = 4;
   private static final int DATANODE_EXTENTS = 24;
+
+  @SeededTest(seeds = 1, nightly = 10)
+  void aFullFileSystemIsNotReportedAsAFailedDisk(Random random) throws ClusterException {
+    var it = new Scenario(random);
+    var full = it.holder();
+    it.store(full).fillFileSystem();
+
+    it.fill(2);
+    it.cluster.run(Scenario.seconds(2));
+
+    assertThat(it.status().attention()).contains(Attention.FILE_SYSTEM_FULL.line("disk-1", full));
+    assertThat(it.status().line(Attention.DISK_FAILED)).isEmpty();
+  }
 
   @SeededTest(seeds = 3, nightly = 100)
   void aChildIsCopiedToDatanodesWithRoom(Random random) throws IOException {

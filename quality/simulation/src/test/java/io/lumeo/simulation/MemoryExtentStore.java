@@ -33,6 +33,7 @@ final class MemoryExtentStore implements ExtentStore {
   private long flushCount;
   private long changesUntilPowerCut = Long.MAX_VALUE;
   private boolean nextFlushFails;
+  private boolean fileSystemFull;
   private boolean failed;
 
   /// A place on the disk. A write makes a new one, so only rot changes its pages.
@@ -166,6 +167,11 @@ final class MemoryExtentStore implements ExtentStore {
     nextFlushFails = true;
   }
 
+  /// From now on flushes fail as those of a store whose log has no reserved space.
+  synchronized void fillFileSystem() {
+    fileSystemFull = true;
+  }
+
   synchronized long flushCount() {
     return flushCount;
   }
@@ -262,6 +268,10 @@ final class MemoryExtentStore implements ExtentStore {
   public synchronized void flush() throws IOException {
     beginChange();
     flushCount++;
+    if (fileSystemFull) {
+      throw new StorageException.Failed(
+          "the store has stopped", new StorageException.OutOfSpace("no space"));
+    }
     if (nextFlushFails) {
       nextFlushFails = false;
       unflushed.clear();

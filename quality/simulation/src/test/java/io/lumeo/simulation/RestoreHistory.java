@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.metadata.HistoryMarkers;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Geometry;
@@ -15,7 +16,9 @@ import io.lumeo.cluster.protocol.RestoreReport;
 import io.lumeo.cluster.protocol.VolumeChange;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -24,7 +27,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// One run of the simulator in which the masters are lost: volumes are used while datanodes come
-/// and go, a backup is taken, they are used further, and then the masters are restored from it.
+/// and go, a backup is taken, they are used further, and then the masters are restored from it. In
+/// half of the runs they are first rolled back to that time, and restored from their own state.
 final class RestoreHistory {
   private static final Geometry TINY = new Geometry(4, 4);
   private static final int EXTENT = (int) TINY.extentBytes();
@@ -78,6 +82,7 @@ final class RestoreHistory {
     steps(random.nextInt(15));
     var open = write(pick(false));
     var backup = cluster.backUp("backup", false);
+    int entries = cluster.log.size();
     models.values().removeIf(model -> model.deleted);
     models.values().forEach(model -> model.inBackup = true);
     models.values().forEach(model -> model.rolledBack = false);
@@ -87,8 +92,7 @@ final class RestoreHistory {
     var written = cluster.state().writtenExtents();
     long lastDecision = cluster.state().lastDecision();
 
-    restore(backup);
-
+    restore(random.nextBoolean() ? backup : rollBackMasters(entries));
     assertThat(cluster.state().lastDecision()).isGreaterThan(lastDecision);
     assertThat(cluster.state().violations()).isEmpty();
     cluster.run(Duration.ofSeconds(15));
@@ -113,6 +117,34 @@ final class RestoreHistory {
         default -> cluster.await(write(pick(false)).detach());
       }
     }
+  }
+
+  /// Puts the masters back to the time of the backup, and starts the datanodes slowly and in any
+  /// order. Returns the state that the operator then exports.
+  private byte[] rollBackMasters(int entries) throws IOException {
+    cluster.run(Duration.ofSeconds(2));
+    var datanodes = new ArrayList<>(cluster.names(Peer.Role.DATANODE));
+    Collections.shuffle(datanodes, random);
+    if (random.nextBoolean()) {
+      datanodes.stream().filter(cluster::isAlive).forEach(cluster::kill);
+    }
+    cluster.rollBackMasters(entries);
+    for (var node : datanodes) {
+      cluster.run(Duration.ofSeconds(random.nextInt(8)));
+      assertThat(cluster.master(cluster.leader()).isServing()).as("old masters serve").isFalse();
+      if (random.nextInt(3) == 0) {
+        cluster.restart(cluster.leader());
+      }
+      if (!cluster.isAlive(node)) {
+        cluster.start(node);
+      }
+    }
+    dead = null;
+    cluster.runUntil(
+        "the rollback is detected",
+        () -> new HistoryMarkers(cluster.state()).witness().isPresent());
+    cluster.run(Duration.ofSeconds(15));
+    return cluster.export();
   }
 
   /// One datanode may be late, and the restoring leader may die.

@@ -29,6 +29,7 @@ import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedLog;
 import io.lumeo.testing.SimulatedLoop;
 import io.lumeo.testing.SimulatedNetwork;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -136,6 +137,7 @@ final class SimulatedCluster {
   private final Map<String, Service> services = new HashMap<>();
   private final Map<String, MasterStateMachine> machines = new HashMap<>();
   private final Map<String, List<Datanode.Disk>> disks = new HashMap<>();
+  private final Map<String, MemoryMarkerStore> markers = new HashMap<>();
   private final MasterClient admin;
   private ClusterState newest;
   private long newestDecision;
@@ -339,6 +341,22 @@ final class SimulatedCluster {
     names(Peer.Role.MASTER).forEach(this::start);
   }
 
+  /// Puts the directories of all masters back to when the log had so many entries, and starts them.
+  void rollBackMasters(int entries) {
+    names(Peer.Role.MASTER).forEach(this::kill);
+    log.truncate(entries);
+    newest = new ClusterState(shape.geometry());
+    newestDecision = 0;
+    names(Peer.Role.MASTER).forEach(this::start);
+  }
+
+  /// The masters' state, as `lumeo cluster export-master` gets it.
+  byte[] export() throws IOException {
+    var image = new ByteArrayOutputStream();
+    state().save(image);
+    return image.toByteArray();
+  }
+
   // Time
 
   void run(Duration time) {
@@ -476,7 +494,13 @@ final class SimulatedCluster {
     var settings =
         new Datanode.Settings(
             name, address, host(name), zone(name), masterAddresses(), shape.geometry(), timings);
-    var datanode = new Datanode(loop, peers, settings, own);
+    var datanode =
+        new Datanode(
+            loop,
+            peers,
+            settings,
+            markers.computeIfAbsent(name, _ -> new MemoryMarkerStore()),
+            own);
     datanode.start();
     return datanode;
   }

@@ -64,6 +64,9 @@ final class Upgrade {
 
   /// Makes all nodes old.
   void begin() {
+    // The cluster was started with the present version, whose last proposals must commit first.
+    cluster.oldestMaster = () -> PREVIOUS;
+    cluster.run(Duration.ofMillis(20));
     waiting.addAll(cluster.names());
     Collections.shuffle(waiting, random);
     if (random.nextInt(3) != 0) {

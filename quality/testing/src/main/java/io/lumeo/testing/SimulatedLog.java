@@ -101,7 +101,13 @@ public final class SimulatedLog {
   /// Loses all that was committed and saved, as when every master's folder is emptied. The masters
   /// must be dead.
   public void wipe() {
-    committed.clear();
+    truncate(0);
+  }
+
+  /// Keeps only the first commands, as when every master's directory is replaced by an earlier
+  /// copy. The masters must be dead.
+  public void truncate(int size) {
+    committed.subList(size, committed.size()).clear();
     participants.clear();
     leader = null;
   }

@@ -156,7 +156,10 @@ final class ClusterText {
         + (node.leader() ? ", leader" : "")
         + (mode == null || mode == NodeMode.IN_SERVICE ? "" : ", " + Records.word(mode))
         + (node.asyncWal() ? ", async WAL" : "")
-        + (node.disks().stream().anyMatch(disk -> disk.failure() != null) ? ", disk failed" : "");
+        + (node.disks().stream().anyMatch(disk -> disk.failure() != null && !disk.isOutOfSpace())
+            ? ", disk failed"
+            : "")
+        + (node.disks().stream().anyMatch(disk -> disk.isOutOfSpace()) ? ", file system full" : "");
   }
 
   private static @Nullable String size(NodeView node, ToLongFunction<ClusterStatus.Space> figure) {

@@ -63,14 +63,24 @@ public final class BackupPlace implements Closeable {
   ///   enough others of its stripe are there
   public BackupSummary take(BackupKind kind, AdminClient admin, Progress progress)
       throws IOException {
-    if (named != null) {
-      throw new StorageException.InvalidArgument(
-          "%s is a backup or another file; name the place of the backups".formatted(this));
-    }
+    requireNotABackup();
     return switch (kind) {
       case METADATA -> MetadataArchive.take(admin, store);
       case DATA -> DataBackupWriter.take(admin, store, progress);
     };
+  }
+
+  /// Writes a state as an archive, as [#take] does with the leader's.
+  public BackupSummary write(SavedMetadata saved) throws IOException {
+    requireNotABackup();
+    return MetadataArchive.write(saved, store);
+  }
+
+  private void requireNotABackup() throws StorageException {
+    if (named != null) {
+      throw new StorageException.InvalidArgument(
+          "%s is a backup or another file; name the place of the backups".formatted(this));
+    }
   }
 
   /// Deletes the backups of a kind whose names have an earlier time, but never the latest.

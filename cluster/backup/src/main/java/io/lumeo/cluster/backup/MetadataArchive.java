@@ -42,7 +42,10 @@ final class MetadataArchive {
   private MetadataArchive() {}
 
   static BackupSummary take(AdminClient admin, BackupStore store) throws IOException {
-    var saved = SavedMetadata.fetch(admin, UUID.randomUUID().toString(), false);
+    return write(SavedMetadata.fetch(admin, UUID.randomUUID().toString(), false), store);
+  }
+
+  static BackupSummary write(SavedMetadata saved, BackupStore store) throws IOException {
     var takenAt = saved.description().takenAt();
     var name = BackupKind.METADATA.next(store, takenAt);
     store.putArchive(name, pack(saved));

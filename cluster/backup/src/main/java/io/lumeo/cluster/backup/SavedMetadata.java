@@ -78,6 +78,14 @@ public final class SavedMetadata {
         file);
   }
 
+  /// Saves a state that was read without a leader.
+  public static SavedMetadata ofState(Description description, ClusterState state)
+      throws IOException {
+    var image = new ByteArrayOutputStream();
+    state.save(image);
+    return new SavedMetadata(description, image.toByteArray(), STATE);
+  }
+
   static SavedMetadata of(Source backup, String place) throws IOException {
     return new SavedMetadata(describe(backup, place), backup.read(FOLDER + "/" + STATE), place);
   }

@@ -23,6 +23,12 @@ public final class RatisConsensus implements Consensus {
   }
 
   @Override
+  public List<ReplicatedLog.Member> readOffline(
+      Path folder, String cluster, ReplicatedLog.StateMachine state) throws IOException {
+    return new OfflineLogReader(folder, cluster, state).read();
+  }
+
+  @Override
   public Path setAside(Path folder) throws IOException {
     return new Seal(folder).setAside();
   }

@@ -50,13 +50,18 @@ final class Snapshots extends SimpleStateMachineStorage {
     if (latest == null) {
       return Optional.empty();
     }
-    var file = latest.getFile().getPath().toFile();
+    verify(latest.getFile().getPath());
+    hasOne = true;
+    return Optional.of(latest);
+  }
+
+  /// @throws StorageException.Damaged if the snapshot does not match its digest
+  static void verify(Path snapshot) throws IOException {
+    var file = snapshot.toFile();
     if (!MD5FileUtil.computeMd5ForFile(file).equals(MD5FileUtil.readStoredMd5ForFile(file))) {
       throw new StorageException.Damaged(
           "the snapshot %s does not match its checksum".formatted(file));
     }
-    hasOne = true;
-    return Optional.of(latest);
   }
 
   static void force(Path path) throws IOException {

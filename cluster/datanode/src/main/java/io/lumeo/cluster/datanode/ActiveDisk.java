@@ -3,6 +3,7 @@ package io.lumeo.cluster.datanode;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeStatus;
@@ -57,6 +58,9 @@ final class ActiveDisk {
   /// After a failed flush a later one may succeed without the lost bytes, and its result may reach
   /// the loop first.
   private volatile boolean flushFailed;
+
+  /// Whether the store has stopped because its file system is full.
+  private volatile boolean outOfSpace;
 
   ActiveDisk(
       EventLoop loop,
@@ -189,7 +193,7 @@ final class ActiveDisk {
 
   void takeOut(String why) {
     if (failure == null) {
-      failure = why;
+      failure = outOfSpace ? DatanodeStatus.Disk.OUT_OF_SPACE : why;
       LOG.log(Level.ERROR, takenOut().getMessage());
       onFailure.accept(this);
     }
@@ -238,12 +242,25 @@ final class ActiveDisk {
     calls.put(number, ran);
     long began = loop.nanos();
     loop.when(
-        loop.blocking(() -> call.on(disk.store())).whenComplete((_, _) -> ended(number, began)),
+        loop.blocking(() -> invoke(call)).whenComplete((_, _) -> ended(number, began)),
         ran::complete,
         ran::completeExceptionally);
     return Steps.recover(ran, this::failed)
         .whenComplete((_, _) -> noteQuiet())
         .thenCompose(value -> works() ? completedFuture(value) : failedFuture(takenOut()));
+  }
+
+  /// Runs beside the loop, where the cause of a failure is still known.
+  private <T> T invoke(Call<T> call) throws IOException {
+    try {
+      return call.on(disk.store());
+    } catch (IOException e) {
+      if (ClusterException.of(e).code() == Code.FAILED
+          && StorageException.OutOfSpace.isCauseOf(e)) {
+        outOfSpace = true;
+      }
+      throw e;
+    }
   }
 
   private void ended(long call, long beganNanos) {
@@ -267,7 +284,10 @@ final class ActiveDisk {
   private ClusterException takenOut() {
     return new ClusterException(
         Code.FAILED,
-        "disk %s is taken out after an error: %s; repair or replace it, then restart the datanode"
-            .formatted(name(), failure));
+        outOfSpace
+            ? "disk %s is offline because its file system is full; free space there, and restart the datanode"
+                .formatted(name())
+            : "disk %s is taken out after an error: %s; repair or replace it, then restart the datanode"
+                .formatted(name(), failure));
   }
 }

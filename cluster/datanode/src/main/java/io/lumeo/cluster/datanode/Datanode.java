@@ -132,6 +132,7 @@ public final class Datanode implements Service {
   private final EventLoop loop;
   private final Network network;
   private final Settings settings;
+  private final MarkerStore markers;
   private final ReplicaTable table;
   private final Scrubber scrubber;
   private final Reads reads;
@@ -149,8 +150,9 @@ public final class Datanode implements Service {
   private long requestNanos;
 
   /// Creates a datanode that does nothing until [#start]. May be called from any thread.
-  public Datanode(EventLoop loop, Network network, Settings settings, List<Disk> disks) {
-    this(loop, network, settings, disks, List.of());
+  public Datanode(
+      EventLoop loop, Network network, Settings settings, MarkerStore markers, List<Disk> disks) {
+    this(loop, network, settings, markers, disks, List.of());
   }
 
   /// The same for one that has disks that could not be opened, and reports them as failed.
@@ -158,8 +160,10 @@ public final class Datanode implements Service {
       EventLoop loop,
       Network network,
       Settings settings,
+      MarkerStore markers,
       List<Disk> disks,
       List<DatanodeStatus.Disk> unopened) {
+    this.markers = markers;
     this.loop = loop;
     this.network = network;
     this.settings = settings;
@@ -354,13 +358,39 @@ public final class Datanode implements Service {
       case ListReplicas list -> reporter.list(list);
       case Inspect inspect -> reporter.inspect(inspect);
       case DatanodeRequest.Verify(var pid) -> scrubber.verify(table.holding(pid, 0));
-      case DatanodeRequest.AskHighest _ -> completedFuture(table.highest());
+      case DatanodeRequest.AskHighest _ -> completedFuture(highest());
+      case DatanodeRequest.CheckHistory check -> checkHistory(check);
       case Scrub scrub -> completedFuture(scrubber.scrub(scrub));
       case Ping(var other) ->
           other == null
               ? Steps.done()
               : network.call(other, new Ping(null), settings.timings().heartbeat());
     };
+  }
+
+  private DatanodeRequest.Highest highest() {
+    var ofReplicas = table.highest();
+    return new DatanodeRequest.Highest(
+        Math.max(ofReplicas.decision(), markers.marker()), ofReplicas.pid());
+  }
+
+  private CompletableFuture<DatanodeRequest.SeenHistory> checkHistory(
+      DatanodeRequest.CheckHistory check) throws ClusterException {
+    if (!check.node().equals(settings.node())) {
+      throw new ClusterException(
+          Code.NOT_FOUND,
+          "%s is the address of datanode %s".formatted(settings.address(), settings.node()));
+    }
+    var stored =
+        check.marker() <= markers.marker()
+            ? Steps.done()
+            : loop.blocking(() -> {
+              markers.raise(check.marker());
+              return Done.DONE;
+            });
+    return stored.thenApply(_ ->
+        new DatanodeRequest.SeenHistory(
+            status().incarnation(), markers.marker(), table.highest().decision()));
   }
 
   /// A store would take a wrong range for a failure of its disk.

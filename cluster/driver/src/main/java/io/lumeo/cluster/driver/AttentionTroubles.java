@@ -29,7 +29,15 @@ record AttentionTroubles(ClusterStatus status, List<Problem> found) {
     var object = line.values().isEmpty() ? POOL : line.values().getFirst();
     return switch (line.kind()) {
       // The figures always show these.
-      case NO_MAJORITY, MASTER_SILENT, DATANODE_DOWN, GATEWAY_DOWN, DISK_FAILED, UNREADABLE ->
+      case NO_MAJORITY,
+          ROLLED_BACK,
+          HISTORY_UNCONFIRMED,
+          FILE_SYSTEM_FULL,
+          MASTER_SILENT,
+          DATANODE_DOWN,
+          GATEWAY_DOWN,
+          DISK_FAILED,
+          UNREADABLE ->
           Optional.empty();
       case UNHEARD ->
           has(Trouble.NODE_DOWN, object)
@@ -44,6 +52,7 @@ record AttentionTroubles(ClusterStatus status, List<Problem> found) {
                   text,
                   "End the maintenance: lumeo cluster maintenance %s --stop"
                       .formatted(Words.quoted(object)));
+      case DUPLICATE_IDENTITY -> alert(Trouble.CLUSTER_ATTENTION, object, text);
       case KEPT_OUT -> insteadOfDown(Trouble.RESTORE_UNFINISHED, object, text);
       case PROTOCOL_CONFLICT -> insteadOfDown(Trouble.NODE_DOWN, object, text);
       case EXTENTS_FOUND ->

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.driver;
 
+import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Health;
@@ -38,7 +39,15 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
           Trouble.NO_MAJORITY,
           ClusterInventory.POOL,
           "no master has a majority, so what is shown may be old",
-          "Start the masters that are down, or mend the network between them.");
+          "Start any masters that are stopped, and check the network. If most have lost their directories, recover from a remaining one with 'lumeo cluster export-master'.");
+    } else if (status.haltReason().isPresent()) {
+      var trouble =
+          status.line(Attention.ROLLED_BACK).isPresent()
+              ? Trouble.MASTERS_ROLLED_BACK
+              : Trouble.DATA_UNAVAILABLE;
+      found.problems.add(
+          new Problem(
+              trouble, ClusterInventory.POOL, status.haltReason().orElseThrow(), null, false));
     } else {
       found.extents(status.healing());
       found.nodes();
@@ -192,7 +201,15 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
         down(node);
       }
       for (var disk : datanode.status().disks()) {
-        if (disk.failure() != null) {
+        if (disk.isOutOfSpace()) {
+          problems.add(
+              new Problem(
+                  Trouble.DISK_NEARLY_FULL,
+                  ClusterInventory.POOL,
+                  Attention.FILE_SYSTEM_FULL.line(disk.name(), node),
+                  null,
+                  false));
+        } else if (disk.failure() != null) {
           add(
               Trouble.DISK_FAILED,
               node + "/" + disk.name(),

@@ -45,6 +45,8 @@ final class Silences {
       return node.role() == Peer.Role.MASTER && node.state() != NodeView.State.UP;
     }
     return node.state() == NodeView.State.DOWN
-        || (node.mode() == NodeMode.IN_SERVICE && status.vitals(node.name()).isEmpty());
+        || (status.haltReason().isEmpty()
+            && node.mode() == NodeMode.IN_SERVICE
+            && status.vitals(node.name()).isEmpty());
   }
 }

@@ -124,6 +124,14 @@ class ClusterTroublesTest {
   }
 
   @Test
+  void aLeaderThatServesNothingIsCritical() {
+    assertThat(found(Attention.ROLLED_BACK.line("d1")))
+        .containsExactly("masters-rolled-back " + POOL);
+    assertThat(found(Attention.HISTORY_UNCONFIRMED.line("d1")))
+        .containsExactly("data-unavailable " + POOL);
+  }
+
+  @Test
   void withoutAMajorityNothingElseIsBelieved() {
     isStale = true;
 

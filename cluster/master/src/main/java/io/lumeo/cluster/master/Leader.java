@@ -23,9 +23,10 @@ import org.jspecify.annotations.Nullable;
 
 /// All that a master does while it leads, for one [Term]: it puts the parts together, and hands
 /// each request to the one that answers it.
-final class Leader implements Office {
+final class Leader {
   private final Term term;
   private final FailureDetector detector;
+  private final RollbackDetector rollbacks;
   private final Inventories inventories;
   private final Gateways gateways;
   private final Leases leases;
@@ -35,10 +36,17 @@ final class Leader implements Office {
   private final Administration administration;
   private final FileService files;
 
-  Leader(Term term, Master.Settings settings) {
+  Leader(
+      Term term,
+      Master.Settings settings,
+      Gateways gateways,
+      Membership membership,
+      RollbackDetector rollbacks,
+      DuplicateDetector duplicates) {
     this.term = term;
     detector = new FailureDetector(term);
-    gateways = new Gateways(term);
+    this.gateways = gateways;
+    this.rollbacks = rollbacks;
     leases = new Leases(term, gateways);
     var holds = new Holds(term);
     var fencing = new Fencing(term, detector);
@@ -69,32 +77,26 @@ final class Leader implements Office {
             rebalancer,
             coder,
             backups,
-            new Maintenance(term));
+            new Maintenance(term),
+            duplicates);
     var submissions = new Submissions(term, drains, leases);
     administration =
         new Administration(
             term,
             submissions,
             new Salvages(term, detector, mending, submissions),
-            new Membership(term, gateways),
+            membership,
             scans,
             backups,
             rebalancer,
             () -> new StatusReport(settings, term.state(), term.log().status()).current(sources));
   }
 
-  @Override
-  public Term term() {
-    return term;
-  }
-
-  @Override
-  public double heartbeatFailureRatio() {
+  double heartbeatFailureRatio() {
     return detector.failureRatio();
   }
 
-  @Override
-  public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
+  CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
     return switch (request) {
       case MasterRequest<?> ofNode -> handleNode(from, ofNode);
       case AdminRequest<?> ofAdmin -> administration.handle(ofAdmin);
@@ -135,7 +137,8 @@ final class Leader implements Office {
       return findings.admit(status).thenApply(_ -> new MasterRequest.Members(masters()));
     }
     detector.heartbeat(status, vitals);
-    inventories.heartbeat(status);
+    // An inventory deletes the replicas that the state does not know.
+    term.background(rollbacks.check(status).thenRun(() -> inventories.heartbeat(status)));
     return completedFuture(
         new MasterRequest.Members(masters(), term.state().reservedBytes(status.node())));
   }

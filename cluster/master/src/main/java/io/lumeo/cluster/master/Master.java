@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.HistoryMarkers;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -23,6 +24,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -68,6 +70,11 @@ public final class Master implements Service {
   private final MovingAverage latencyMillis = new MovingAverage();
   private @Nullable Office leader;
   private @Nullable MetadataBackup backup;
+
+  /// Whether a leader has served since this process started. A running process does not lose state,
+  /// so this one need not wait for the datanodes when it takes over.
+  private boolean confirmed;
+
   private long term;
   private long loggedTerm;
   private long asked;
@@ -99,6 +106,7 @@ public final class Master implements Service {
   /// Runs it until its loop ends. May be called from any thread.
   public void start() {
     loop.execute(this::tick);
+    loop.execute(this::askWhetherLeaderServes);
   }
 
   @Override
@@ -159,11 +167,11 @@ public final class Master implements Service {
           completedFuture(Administration.volumes(state, list, true));
       case AdminRequest.Status status when status.stale() ->
           completedFuture(new StatusReport(settings, state, log.status()).stale());
-      case FileRequest.ListFiles list when list.stale() -> {
+      case FileRequest.ListFiles list when list.stale() && rollbackWitness().isEmpty() -> {
         var page = state.files().list(list.query());
         yield completedFuture(new FilePage(page.files(), page.folders(), page.next(), true));
       }
-      case FileRequest.GetVersion get when get.stale() ->
+      case FileRequest.GetVersion get when get.stale() && rollbackWitness().isEmpty() ->
           completedFuture(
               new FileRequest.Found(state.files().version(get.id()).orElse(null), true));
       default -> failedFuture(failure);
@@ -195,6 +203,7 @@ public final class Master implements Service {
 
   private void followLog() {
     long leading = log.leadingTerm();
+    confirmed |= isServing();
     if (!machine.state().isBlank()) {
       backup = null;
     }
@@ -210,7 +219,10 @@ public final class Master implements Service {
             if (term == leading && leader == null) {
               var begun = new Term(loop, network, log, machine.state(), settings, (Long) tenure);
 
-              leader = isRestoring() ? new Restoration(begun, backup) : new Leader(begun, settings);
+              leader =
+                  isRestoring()
+                      ? new Restoration(begun, backup)
+                      : new GuardedLeader(begun, settings, confirmed);
             }
           },
           _ -> {
@@ -224,7 +236,38 @@ public final class Master implements Service {
 
   private boolean isInOffice(Office office) {
     return office.term().tenure() == machine.tenure()
-        && (office instanceof Restoration) == isRestoring();
+        && (office instanceof Restoration) == isRestoring()
+        && !(isServing() && rollbackWitness().isPresent());
+  }
+
+  /// Whether it leads, and its state is confirmed to be current.
+  public boolean isServing() {
+    return leader instanceof GuardedLeader guarded && guarded.isServing();
+  }
+
+  /// The datanode that proved that the masters were rolled back, if one has.
+  public Optional<String> rollbackWitness() {
+    return new HistoryMarkers(machine.state()).witness();
+  }
+
+  /// Only a leader that serves answers a request about files.
+  private void askWhetherLeaderServes() {
+    if (confirmed) {
+      return;
+    }
+    loop.schedule(settings.timings().heartbeat(), this::askWhetherLeaderServes);
+    var status = log.status();
+    for (var member : status.members()) {
+      if (member.node().equals(status.leader()) && !member.node().equals(status.self())) {
+        loop.when(
+            network.call(
+                member.address(),
+                new FileRequest.GetProperty(HistoryMarkers.WITNESS),
+                settings.timings().replica()),
+            _ -> confirmed = true,
+            failure -> LOG.log(Level.DEBUG, "the leader does not serve yet", failure));
+      }
+    }
   }
 
   private boolean isRestoring() {

@@ -5,7 +5,7 @@ import io.lumeo.cluster.protocol.Request;
 import java.util.concurrent.CompletableFuture;
 
 /// What a master does during one [Term]: it leads, or first restores the state from a backup.
-sealed interface Office permits Leader, Restoration {
+sealed interface Office permits GuardedLeader, Restoration {
   Term term();
 
   CompletableFuture<? extends Record> handle(Peer from, Request<?> request);

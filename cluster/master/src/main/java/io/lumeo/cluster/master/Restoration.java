@@ -48,6 +48,7 @@ final class Restoration implements Office {
       DatanodeStatus status, DatanodeRequest.Highest highest, List<ReplicaReport> replicas) {}
 
   private final Term term;
+  private final DuplicateDetector duplicates;
   private final @Nullable MetadataBackup backup;
 
   /// The incarnation of each datanode that has sent a heartbeat.
@@ -64,6 +65,7 @@ final class Restoration implements Office {
   Restoration(Term term, @Nullable MetadataBackup backup) {
     this.term = term;
     this.backup = backup;
+    duplicates = new DuplicateDetector(term);
     lastArrivalNanos = term.nanos();
     LOG.log(Level.WARNING, "the masters are being restored from a backup");
     term.every(term.timings().heartbeat(), this::goOn);
@@ -83,7 +85,8 @@ final class Restoration implements Office {
   @Override
   public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
     return switch (request) {
-      case MasterRequest.Heartbeat beat -> heartbeat(beat.status());
+      case MasterRequest.Heartbeat beat ->
+          duplicates.check(beat.status()).thenCompose(_ -> heartbeat(beat.status()));
       case AdminRequest.Restore(var leftOut) -> report(leftOut);
       case AdminRequest.AddToken token -> Administration.addToken(term, token);
       default ->
@@ -155,7 +158,7 @@ final class Restoration implements Office {
           "master %s leads and has no backup; unpack it there too, and restart that master"
               .formatted(term.log().status().self()));
     }
-    var reasons = new ArrayList<String>();
+    var reasons = new ArrayList<>(duplicates.attention().toList());
     var expected = new TreeSet<>(seen.keySet());
     expected.addAll(backup.datanodes());
     expected.removeAll(without);

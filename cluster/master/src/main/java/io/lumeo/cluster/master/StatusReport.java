@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// Puts the state of the cluster into words: its figures, and what needs an operator.
@@ -33,7 +34,8 @@ final class StatusReport {
       Rebalancer rebalancer,
       Coder coder,
       Backups backups,
-      Maintenance maintenance) {}
+      Maintenance maintenance,
+      DuplicateDetector duplicates) {}
 
   private final Master.Settings settings;
   private final ClusterState state;
@@ -48,7 +50,7 @@ final class StatusReport {
     this.settings = settings;
     this.state = state;
     this.masters = masters;
-    this.datanodes = state.datanodes();
+    this.datanodes = new ArrayList<>(state.datanodes());
   }
 
   /// What any master can say.
@@ -61,6 +63,25 @@ final class StatusReport {
     return status(true, List.of(), healing(0, 0, 0, List.of(), List.of()));
   }
 
+  /// The status of a leader that serves nothing. Every extent counts as unavailable.
+  ///
+  /// @param isUp by a datanode's id: this leader records no liveness in the state
+  ClusterStatus halted(String reason, Predicate<String> isUp) {
+    datanodes.replaceAll(it ->
+        new ClusterStatus.Datanode(
+            it.status(),
+            isUp.test(it.status().node()),
+            it.mode(),
+            it.space(),
+            it.extents(),
+            it.safeToStop(),
+            it.remainingExtents()));
+    attention.add(reason);
+    masters.silent().forEach(node -> attention.add(Attention.MASTER_SILENT.line(node)));
+    int others = state.extentCount() - state.unavailableExtents();
+    return status(false, List.of(), healing(others, 0, 0, List.of(), List.of()));
+  }
+
   ClusterStatus current(Sources leader) {
     vitals = leader.detector().vitals();
     var mending = leader.mending();
@@ -68,6 +89,7 @@ final class StatusReport {
     var lost = mending.lostExtents();
     unavailable(lost);
     stuck(leader.recovery().stuckExtents());
+    leader.duplicates().attention().forEach(attention::add);
     masters.silent().forEach(node -> attention.add(Attention.MASTER_SILENT.line(node)));
     for (var wait : tally(Stream.concat(mending.waits(), repair.obstacles()))) {
       attention.add(Attention.NOT_HEALED.line(extents(wait.extents()), wait.reason()));
@@ -173,7 +195,9 @@ final class StatusReport {
             .filter(disk -> disk.failure() == null && !disk.performance())
             .toList();
     for (var disk : datanode.status().disks()) {
-      if (disk.failure() != null) {
+      if (disk.isOutOfSpace()) {
+        attention.add(Attention.FILE_SYSTEM_FULL.line(disk.name(), node));
+      } else if (disk.failure() != null) {
         attention.add(Attention.DISK_FAILED.line(disk.name(), node, disk.failure()));
       } else if (!disk.performance() && isFull(List.of(disk)) && isFull(capacityTier)) {
         attention.add(Attention.DISK_FULL.line(disk.name(), node, FULL_PERCENT));

@@ -70,6 +70,7 @@ public final class Settlement {
     tables.files.segments.values().stream().filter(tables.backups::holds).forEach(held::add);
     tables.backups = new BackupTables();
     tables.backups.restoredAt = at;
+    HistoryMarkers.reset(tables);
     endLeasesAndTokens();
     takeRevocations();
     tables.files.suspendKeys(); // nobody but the lost masters knew which were revoked since

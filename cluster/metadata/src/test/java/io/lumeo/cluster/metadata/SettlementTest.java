@@ -119,7 +119,7 @@ class SettlementTest {
 
     assertEquals(
         Map.of("s3/key/A", "suspended a", "s3/key/B", "suspended b", "s3/bucket/c", "c"),
-        restored.state.files().properties(new FileRequest.ListProperties("", "", 9)).values());
+        restored.state.files().properties(new FileRequest.ListProperties("s3/", "", 9)).values());
   }
 
   @Test

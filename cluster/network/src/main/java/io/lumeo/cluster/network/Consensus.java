@@ -26,6 +26,16 @@ public interface Consensus {
       EventLoop loop, Credentials credentials, Settings settings, ReplicatedLog.StateMachine state)
       throws IOException;
 
+  /// Applies to `state` everything that a stopped master knew to be committed. Needs no other
+  /// master, and changes no file.
+  ///
+  /// @param cluster the uuid
+  /// @return the members that the master last knew
+  /// @throws io.lumeo.block.StorageException.NotFound if the directory has no log
+  /// @throws io.lumeo.block.StorageException.Damaged if a file is damaged or missing
+  List<ReplicatedLog.Member> readOffline(
+      Path folder, String cluster, ReplicatedLog.StateMachine state) throws IOException;
+
   /// Moves a damaged folder away, so that the next [#open] begins empty. Safe only once the others
   /// have removed this master from their group.
   ///

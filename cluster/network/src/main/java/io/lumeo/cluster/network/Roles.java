@@ -34,6 +34,7 @@ final class Roles {
           DatanodeRequest.CheckRows _,
           DatanodeRequest.Delete _,
           DatanodeRequest.Provision _,
+          DatanodeRequest.CheckHistory _,
           GatewayRequest<?> _ ->
           role == MASTER;
       case DatanodeRequest<?> _, JoinRequest.Reissue _, AdminRequest.ListEnrolled _ ->

@@ -63,6 +63,8 @@ final class DatanodeWiring implements NodeReport {
                 configuration.timings(),
                 role.maxConcurrentWrites(),
                 role.readThreads()),
+            new MarkerFile(
+                configuration.dataFolder(), configuration.id(), credentials.clusterUuid()),
             disks.working(),
             disks.unopened());
     Consumer<Datanode.Disk> watch =

@@ -25,6 +25,7 @@ final class HeartbeatWatch implements Network {
   private String leader = "";
   private String lastFailure = "none was sent yet";
   private boolean warned;
+  private boolean identified;
   private List<String> masters = List.of();
 
   private record Counts(long all, long failed) {}
@@ -55,6 +56,11 @@ final class HeartbeatWatch implements Network {
     return masters;
   }
 
+  /// Whether a leader has accepted this process as the only one with its identity.
+  boolean isIdentified() {
+    return identified;
+  }
+
   List<String> problems() {
     return leader.isEmpty() || isOverdue() ? List.of(complaint()) : List.of();
   }
@@ -76,12 +82,18 @@ final class HeartbeatWatch implements Network {
       LOG.log(level, "heartbeat answered by the leader at {0}", address);
     }
     leader = address;
+    identified = true;
     warned = false;
   }
 
   private void failed(ClusterException failure, Level level) {
     counts = new Counts(counts.all() + 1, counts.failed() + 1);
     lastFailure = String.valueOf(failure.getMessage());
+    if (failure.code() == ClusterException.Code.ALREADY_EXISTS) {
+      identified = false;
+    } else if (failure.code() == ClusterException.Code.REFUSED) {
+      identified = true; // it has missed a restore, and must still obey a discard
+    }
     if (!warned && isOverdue()) {
       warned = true;
       LOG.log(level, complaint());

@@ -3,6 +3,7 @@ package io.lumeo.cluster.node;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.Enrolled;
@@ -204,6 +205,13 @@ public final class LocalCluster {
   /// @throws ClusterException if no leader answers
   private List<String> absent(AdminClient admin) throws IOException {
     var status = admin.call(new AdminRequest.Status(false), STATUS_TIMEOUT, STATUS_TIMEOUT);
+    var halted = status.haltReason();
+    if (halted.isPresent()) {
+      // Waiting does not help after a rollback.
+      throw status.line(Attention.ROLLED_BACK).isPresent()
+          ? new StorageException.Failed(halted.get())
+          : new ClusterException(ClusterException.Code.BUSY, halted.get());
+    }
     var present = new HashSet<String>();
     status.masters().members().forEach(member -> present.add(member.node()));
     status.masters().silent().forEach(present::remove);

@@ -19,6 +19,7 @@ import io.lumeo.cluster.network.Consensus;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.TlsNetwork;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.ReplicatedLog;
@@ -138,7 +139,9 @@ final class MasterWiring implements NodeReport {
     if (status.members().stream().noneMatch(member -> member.node().equals(status.self()))) {
       return List.of("it is not a member of the masters' group");
     }
-    return status.leader() == null ? List.of("it knows of no leader") : List.of();
+    return status.leader() == null
+        ? List.of("it knows of no leader")
+        : master.rollbackWitness().map(Attention.ROLLED_BACK::line).stream().toList();
   }
 
   @Override
@@ -172,7 +175,10 @@ final class MasterWiring implements NodeReport {
     var state = machine.state();
     metrics.gauge(
         "degraded_extents", "Extents with fewer replicas up than wanted.", state.degradedExtents());
-    metrics.gauge("unavailable_extents", "Extents with no replica up.", state.unavailableExtents());
+    metrics.gauge(
+        "unavailable_extents",
+        "Extents with no replica up.",
+        master.isServing() ? state.unavailableExtents() : state.extentCount());
     var space = state.space();
     metrics.gauge("capacity_bytes", "The size of all disks that work.", space.validBytes());
     metrics.gauge("allocated_bytes", "What volumes have been given of it.", space.allocatedBytes());

@@ -59,7 +59,10 @@ final class OpenDisks {
           throw e;
         }
         LOG.log(Level.ERROR, "the disk {0} is left out: {1}", disk.name(), e.getMessage());
-        var why = "it cannot be opened: " + e.getMessage();
+        var why =
+            StorageException.OutOfSpace.isCauseOf(e)
+                ? DatanodeStatus.Disk.OUT_OF_SPACE
+                : "it cannot be opened: " + e.getMessage();
         failed.add(
             new DatanodeStatus.Disk(disk.name(), disk.performance(), disk.capacityBytes(), 0, why));
       }

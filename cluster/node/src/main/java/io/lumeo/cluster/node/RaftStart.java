@@ -94,6 +94,10 @@ record RaftStart(
   }
 
   private void leaveGroup() throws IOException {
+    LOG.log(
+        Level.INFO,
+        "{0} has no usable Raft state, and waits for a leader to admit it; if most masters have lost theirs, see: lumeo cluster export-master --help",
+        configuration.id());
     var masters = new MasterClient(loop, network, others());
     var removal = new AdminRequest.RemoveMaster(configuration.id());
     var retries = new RetryWindow(PATIENCE, Duration.ofMillis(500));
@@ -113,7 +117,7 @@ record RaftStart(
 
   private StorageException cannotMend(StorageException damage, String why) {
     return new StorageException.Damaged(
-        "%s, and %s cannot get its state from other masters: %s; start it again when most of them run"
+        "%s, and %s cannot get its state from other masters: %s; start it again when most of them run; if most have lost theirs, recover from a remaining one: lumeo cluster export-master --help"
             .formatted(damage.getMessage(), configuration.id(), why));
   }
 }

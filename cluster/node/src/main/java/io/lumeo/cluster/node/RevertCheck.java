@@ -114,6 +114,7 @@ final class RevertCheck implements Service {
     if (open
         || request instanceof DatanodeRequest.Ping
         || request instanceof DatanodeRequest.ListReplicas
+        || request instanceof DatanodeRequest.CheckHistory
         || request instanceof DatanodeRequest.AskHighest) {
       return datanode.handle(from, request);
     }
@@ -151,7 +152,13 @@ final class RevertCheck implements Service {
     lastFailure = String.valueOf(why.getMessage());
   }
 
+  /// The counters of a clone would make it, or the original, look reverted.
   private void compare(@Nullable String known) {
+    if (!heartbeats.isIdentified()) {
+      open = false;
+      loop.schedule(timings.heartbeat().dividedBy(4), this::check);
+      return;
+    }
     var counts = parse(known == null ? "" : known);
     loop.when(
         loop.blocking(() -> behind(counts)),

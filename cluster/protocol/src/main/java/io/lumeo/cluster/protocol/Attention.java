@@ -11,7 +11,15 @@ import java.util.stream.Stream;
 /// of the protocol: it is written and recognized by the one format here, and must not change.
 public enum Attention {
   NO_MAJORITY(
-      "no majority of the masters answers, so nothing can be decided; start the others, or mend the network"),
+      "no majority of the masters can vote, so nothing can be decided; start any that are stopped, and check the network; a master that has lost its directory cannot vote even while it runs; if most have lost theirs, recover from a remaining one: lumeo cluster export-master --help"),
+  ROLLED_BACK(
+      "the masters were rolled back to an earlier state: datanode %s has seen later decisions than they know, so the cluster serves nothing and deletes nothing; restore the masters, which recovers the newer data from the datanodes: lumeo cluster export-master --help"),
+  HISTORY_UNCONFIRMED(
+      "the masters have restarted, and serve nothing until most datanodes confirm that their state is current; start %s; to go on without a datanode that is lost, run: lumeo cluster decommission NODE"),
+  DUPLICATE_IDENTITY(
+      "duplicate identity: datanode %s runs at %s, and a second process with its identity at %s is refused; stop the clone, and let it join with its own node_id, an empty data directory and empty disks"),
+  FILE_SYSTEM_FULL(
+      "the file system of disk %s of datanode %s is full, so the disk is offline; free space there, and restart the datanode"),
   MASTER_SILENT("master %s does not answer; start it, or replace it"),
   DATANODE_DOWN("datanode %s is down; start it, or remove it"),
   GATEWAY_DOWN("gateway %s is down; start it, or remove it"),

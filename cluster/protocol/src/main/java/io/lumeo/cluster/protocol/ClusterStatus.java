@@ -79,6 +79,18 @@ public record ClusterStatus(
         .toList();
   }
 
+  /// The line of [#attention] of that kind, or the first of several.
+  public Optional<String> line(Attention kind) {
+    return attention.stream()
+        .filter(text -> Attention.read(text).filter(line -> line.kind() == kind).isPresent())
+        .findFirst();
+  }
+
+  /// Why the leader serves nothing; empty if it serves.
+  public Optional<String> haltReason() {
+    return line(Attention.ROLLED_BACK).or(() -> line(Attention.HISTORY_UNCONFIRMED));
+  }
+
   /// Those of one datanode.
   public Optional<Vitals> vitals(String node) {
     return vitals.stream().filter(each -> each.node().equals(node)).findFirst();

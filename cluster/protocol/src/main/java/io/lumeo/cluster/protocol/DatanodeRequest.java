@@ -296,6 +296,19 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   /// The highest decision and pid that a datanode knows of, be it from replicas that are gone.
   record Highest(long decision, long pid) {}
 
+  /// Reads or raises a datanode's *history marker*: a decision that the masters committed for this
+  /// datanode before they sent it. Masters that lack that record have been rolled back.
+  ///
+  /// @param node fails with `NOT_FOUND` if the receiver is another datanode
+  /// @param marker stored before the reply if it is higher than the datanode's; 0 only reads
+  record CheckHistory(String node, long marker) implements DatanodeRequest<SeenHistory> {}
+
+  /// The reply to a [CheckHistory].
+  ///
+  /// @param incarnation of the process that answers
+  /// @param decision the highest that one of its replicas has obeyed
+  record SeenHistory(long incarnation, long marker, long decision) {}
+
   /// Asks whether a datanode is alive.
   ///
   /// @param other null, or the address of another datanode that the receiver is to ask

@@ -28,7 +28,15 @@ public record DatanodeStatus(
       boolean performance,
       long capacityBytes,
       long usedBytes,
-      @Nullable String failure) {}
+      @Nullable String failure) {
+    /// The [#failure] of a healthy disk that is offline because its file system is full.
+    public static final String OUT_OF_SPACE = "ENOSPC";
+
+    /// Whether it needs free space in its file system, not a replacement.
+    public boolean isOutOfSpace() {
+      return OUT_OF_SPACE.equals(failure);
+    }
+  }
 
   /// The performance tier: what works of it, what thin and pinned extents hold, and what pinned
   /// ones have reserved.

@@ -390,6 +390,10 @@ public final class Rules {
           criticalCheck(
               "The masters of a cluster have no majority: {host}",
               "Nothing can be changed or repaired, and a volume stops as soon as it needs a decision.");
+      case MASTERS_ROLLED_BACK ->
+          criticalCheck(
+              "The masters of a cluster were rolled back: {host}",
+              "The cluster serves nothing and deletes nothing until the masters are restored.");
       case DATA_UNAVAILABLE ->
           criticalCheck(
               "Data has no current replica that is up: {object} on {host}",

@@ -1,0 +1,113 @@
+package io.lumeo.simulation;
+
+import static io.lumeo.simulation.Scenario.assertRefused;
+import static io.lumeo.simulation.Scenario.seconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.Attention;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.testing.SeededTest;
+import java.io.IOException;
+import java.util.List;
+import java.util.Random;
+
+/// Masters whose directories are replaced by earlier copies.
+class MasterRollbackTest {
+  @SeededTest(seeds = 3, nightly = 100)
+  void aRollbackIsDetectedAfterTheLogAndTheTermHaveGrownPastIt(Random random) throws IOException {
+    var it = new Scenario(random);
+    var cluster = it.cluster;
+    cluster.snapshot(Scenario.VOLUME, "ones");
+    cluster.kill("datanode-4");
+    int entries = cluster.log.size();
+    it.fill(2);
+    cluster.run(seconds(2));
+    long lastDecision = cluster.state().lastDecision();
+    var witnesses = List.of("datanode-1", "datanode-2", "datanode-3");
+    witnesses.forEach(cluster::kill);
+
+    cluster.rollBackMasters(entries);
+    cluster.start("datanode-4");
+    for (int i = 0; cluster.state().lastDecision() <= lastDecision; i++) {
+      cluster.call(new AdminRequest.AddToken("token-" + i, Peer.Role.GATEWAY, seconds(60)));
+      cluster.log.depose();
+    }
+    assertThat(it.status().haltReason())
+        .contains(Attention.HISTORY_UNCONFIRMED.line(String.join(", ", witnesses)));
+    assertThatThrownBy(() -> cluster.attach("gateway-2", "ones"))
+        .isInstanceOf(ClusterException.class);
+
+    var deletions = it.watch(DatanodeRequest.Delete.class);
+    witnesses.forEach(cluster::start);
+    cluster.run(seconds(30));
+    assertRefused(() -> cluster.attach("gateway-2", Scenario.VOLUME), Code.FAILED, "rolled back");
+    assertRefused(() -> cluster.call(new FileRequest.Head("file")), Code.FAILED, "rolled back");
+    assertRefused(() -> cluster.backUp("old", false), Code.FAILED, "rolled back");
+    assertThat(deletions).isEmpty();
+
+    cluster.restore(cluster.export());
+    cluster.runUntil("the masters are restored", () -> cluster.state().isRestored());
+    it.assertFilled(cluster.attach("gateway-2", Scenario.VOLUME), 2);
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aLostChangeOfMetadataAloneIsDetectedAndRemembered(Random random) throws IOException {
+    var it = new Scenario(random);
+    it.detach();
+    it.cluster.run(seconds(20));
+    int entries = it.cluster.log.size();
+    it.cluster.snapshot(Scenario.VOLUME, "lost");
+    it.cluster.run(seconds(2));
+
+    it.cluster.rollBackMasters(entries);
+    assertThat(it.status().line(Attention.ROLLED_BACK)).isPresent();
+
+    it.cluster.names(Peer.Role.DATANODE).forEach(it.cluster::kill);
+    it.cluster.names(Peer.Role.MASTER).forEach(it.cluster::restart);
+    assertThat(it.status().line(Attention.ROLLED_BACK)).isPresent();
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aWitnessThatWasGivenUpHaltsTheClusterBeforeItsReplicasAreDeleted(Random random)
+      throws IOException {
+    var it = new Scenario(random);
+    var cluster = it.cluster;
+    cluster.kill("datanode-4");
+    int entries = cluster.log.size();
+    it.fill(2);
+    cluster.run(seconds(2));
+    var witnesses = List.of("datanode-1", "datanode-2", "datanode-3");
+    witnesses.forEach(cluster::kill);
+    cluster.rollBackMasters(entries);
+    cluster.start("datanode-4");
+    for (var node : witnesses) {
+      cluster.call(new AdminRequest.SetMode(node, NodeMode.DECOMMISSIONING));
+    }
+    cluster.create("served", 1, SimulatedCluster.thin(1));
+    cluster.run(seconds(30));
+
+    var deletions = it.watch(DatanodeRequest.Delete.class);
+    cluster.start("datanode-1");
+    cluster.run(seconds(30));
+
+    assertThat(it.status().haltReason()).contains(Attention.ROLLED_BACK.line("datanode-1"));
+    assertThat(deletions).isEmpty();
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aFollowerTakesOverWithoutWaitingForTheDatanodes(Random random) throws IOException {
+    var it = new Scenario(random);
+    it.cluster.run(seconds(3));
+
+    List.of("datanode-1", "datanode-2", it.cluster.leader()).forEach(it.cluster::kill);
+
+    assertThat(it.status().haltReason()).isEmpty();
+  }
+}

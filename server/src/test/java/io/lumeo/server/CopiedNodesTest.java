@@ -1,0 +1,97 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.backup.Folders;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.node.RestartingNode;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.testing.InMemory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Nodes of a real cluster that run from copies of their directories.
+class CopiedNodesTest {
+  private static final String CONFIG = " DIR/export -config DIR/c/configs/master-1.json";
+
+  @TempDir(factory = InMemory.class)
+  Path folder;
+
+  @Test
+  void aMasterThatWasRolledBackServesNothingUntilItIsRestored() throws Exception {
+    try (var cluster = ClusterFixture.start(folder, 1, 1)) {
+      var nodes = cluster.nodes();
+      var master = nodes.layout().node("master-1").dataFolder();
+      cluster.lumeo("volume create db 1G -O replicas=1");
+      assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, folder).exitCode())
+          .isEqualTo(ExitCode.BUSY.code());
+      nodes.stop("master-1");
+      copy(master, folder.resolve("image"));
+      nodes.start("master-1");
+      cluster.write("db", 0, 7);
+      nodes.stop("datanode-1");
+      nodes.stop("master-1");
+      Folders.delete(master);
+      copy(folder.resolve("image"), master);
+
+      nodes.start("master-1");
+      assertThat(cluster.run("cluster status").output()).contains("start datanode-1");
+      nodes.start("datanode-1");
+      assertThatThrownBy(nodes::awaitReady).hasMessageContaining("rolled back");
+      assertThat(cluster.run("doctor").output()).contains("rolled back", "export-master");
+      assertThatThrownBy(() -> cluster.read("db", 0)).isInstanceOf(IOException.class);
+
+      nodes.stop("master-1");
+      assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, folder).output())
+          .contains("metadata_backup_");
+      Folders.delete(master.resolve("raft"));
+      assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, folder).output())
+          .contains("has no Raft log");
+      assertThat(LumeoInProcess.run("cluster restore-master" + CONFIG, folder).exitCode()).isZero();
+      nodes.start("master-1");
+      cluster.lumeo("cluster restore");
+      assertThat(cluster.read("db", 0)).isEqualTo(7);
+    }
+  }
+
+  @Test
+  void aCloneOfADatanodeIsRefusedAsADuplicate() throws Exception {
+    try (var cluster = ClusterFixture.start(folder, 1, 1)) {
+      var nodes = cluster.nodes();
+      var original = nodes.layout().node("datanode-1");
+      cluster.lumeo("volume create db 1G -O replicas=1");
+      nodes.stop("datanode-1");
+      copy(original.dataFolder(), folder.resolve("c/clone"));
+      nodes.start("datanode-1");
+      cluster.write("db", 0, 7);
+      var text =
+          Files.readString(original.file())
+              .replace("../datanode-1", "../clone")
+              .replace(Integer.toString(original.port()), "19001");
+      var file = Files.writeString(original.file().resolveSibling("clone.json"), text);
+      var failures = new CopyOnWriteArrayList<Throwable>();
+
+      try (var _ =
+          RestartingNode.start(NodeConfiguration.read(file, Peer.Role.DATANODE), failures::add)) {
+        await().until(() -> cluster.run("cluster status").output().contains("duplicate identity"));
+        assertThat(cluster.run("doctor").output()).contains("duplicate identity", ":19001");
+        assertThat(cluster.read("db", 0)).isEqualTo(7);
+      }
+
+      assertThat(failures).isEmpty();
+      await().until(() -> cluster.administration().status().attention().isEmpty());
+    }
+  }
+
+  private static void copy(Path from, Path to) throws IOException, InterruptedException {
+    assertThat(new ProcessBuilder("cp", "-a", from.toString(), to.toString()).start().waitFor())
+        .isZero();
+  }
+}
