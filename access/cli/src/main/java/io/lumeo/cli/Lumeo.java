@@ -297,8 +297,9 @@ public final class Lumeo {
     var word = failure.getUnmatched().getFirst().split("=", 2)[0];
     var commands = failure.getCommandLine().getSubcommands().keySet();
     if (failure.isUnknownOption()) {
+      var meant = word.equals("--path") && options(failure).contains("--file") ? "--file" : word;
       return commands.isEmpty()
-          ? "there is no option '%s'%s".formatted(word, guess(word, options(failure)))
+          ? "there is no option '%s'%s".formatted(word, guess(meant, options(failure)))
           : "'%s' is no option here; those of a command come after it".formatted(word);
     }
     if (commands.isEmpty()) {

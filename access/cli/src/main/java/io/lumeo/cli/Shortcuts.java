@@ -75,6 +75,7 @@ final class Shortcuts {
           "audit ls" ->
           List.of("list");
       case "volume rm", "volume remove", "snapshot rm", "snapshot remove" -> List.of("delete");
+      case "volume unmount", "snapshot unmount" -> List.of("umount");
       case "volume grow", "volume extend" -> List.of("resize", "--no-shrink");
       case "pool grow", "pool resize" -> List.of("extend");
       case "trash rm", "trash delete" -> List.of("purge");

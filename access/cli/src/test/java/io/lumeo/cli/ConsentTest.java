@@ -47,6 +47,8 @@ class ConsentTest {
           Map.entry("pool set", "--low-water 1M --read-only"),
           Map.entry("snapshot create", "v t"),
           Map.entry("snapshot delete", "s"),
+          Map.entry("snapshot mount", "s /mnt/nowhere"),
+          Map.entry("snapshot umount", "s"),
           Map.entry("snapshot rename", "s t"),
           Map.entry("snapshot rollback", "v --to s --no-safety"),
           Map.entry("trash purge", "gone"),
@@ -82,7 +84,17 @@ class ConsentTest {
 
   /// Those that have something else to object to where nobody serves the pool.
   private static final Map<String, Integer> OBJECTING =
-      Map.of("pool create", 11, "volume mount", 15, "volume umount", 3);
+      Map.of(
+          "pool create",
+          11,
+          "volume mount",
+          15,
+          "volume umount",
+          3,
+          "snapshot mount",
+          15,
+          "snapshot umount",
+          3);
 
   @TempDir Path scratch;
 
@@ -142,6 +154,7 @@ class ConsentTest {
   void noCommandIsForgotten() {
     var asking = new TreeSet<>(ASKING.keySet());
     asking.add("volume mount"); // destroys nothing, and asks only about another user's pool
+    asking.add("snapshot mount");
     assertThat(commands.ofPools("--yes", "--dir")).isEqualTo(asking);
     assertThat(commands.ofPools("--dry-run", "--dir")).isEqualTo(DRY.keySet());
     assertThat(commands.having("--dry-run")).containsAll(commands.ofPools("--yes", "--dir"));

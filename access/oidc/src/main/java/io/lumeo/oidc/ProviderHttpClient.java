@@ -3,6 +3,7 @@ package io.lumeo.oidc;
 import com.nimbusds.jose.util.JSONObjectUtils;
 import io.lumeo.oidc.ProviderException.Unavailable;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -86,6 +87,9 @@ final class ProviderHttpClient {
   /// A refused connection has no message of its own.
   private static String why(ExecutionException failure) {
     var cause = failure.getCause();
+    if (cause instanceof ConnectException) {
+      return "the host is unknown or accepts no connection";
+    }
     return cause instanceof IOException && cause.getMessage() != null
         ? cause.getMessage()
         : String.valueOf(cause);

@@ -132,6 +132,11 @@ public final class TrustedFolder implements Closeable {
     return attributes.owner();
   }
 
+  /// Whether this process runs as root.
+  public static boolean callerIsRoot() {
+    return CALLER_AND_ROOT.getFirst().equals(CALLER_AND_ROOT.getLast());
+  }
+
   /// The name of its owner, if that is neither the caller nor root.
   public Optional<String> foreignOwner() {
     return Optional.of(attributes.owner())
@@ -300,8 +305,7 @@ public final class TrustedFolder implements Closeable {
 
   /// Only root can.
   private void giveToOwner(String name) throws IOException {
-    if (CALLER_AND_ROOT.getFirst().equals(CALLER_AND_ROOT.getLast())
-        && foreignOwner().isPresent()) {
+    if (callerIsRoot() && foreignOwner().isPresent()) {
       checkEntry(name);
       run(
           name,

@@ -10,6 +10,7 @@ import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Unreachable;
 import io.lumeo.storage.Words;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -25,6 +26,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -203,12 +205,16 @@ public final class S3Store implements ObjectStore, AutoCloseable {
           return answer;
         }
         trouble = status(answer);
+      } catch (ConnectException _) {
+        trouble = "the host is unknown or accepts no connection"; // the JDK gives no message
       } catch (IOException e) {
-        trouble = Words.printable(e.toString());
+        trouble =
+            Words.printable(
+                Objects.requireNonNullElse(e.getMessage(), "the connection was closed"));
       }
       if (attempt == ATTEMPTS) {
         throw new Unreachable(
-            "%s has failed %d times at %s, last with %s; check AWS_ENDPOINT_URL and the network, then try again"
+            "%s has failed %d times at %s: %s; check AWS_ENDPOINT_URL and the network, then try again"
                 .formatted(name(), ATTEMPTS, bucketUrl, trouble));
       }
       long pause = firstPause.toNanos() << (attempt - 1);

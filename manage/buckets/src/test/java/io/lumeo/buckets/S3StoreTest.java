@@ -86,6 +86,16 @@ class S3StoreTest {
   }
 
   @Test
+  void anUnreachableEndpointIsDescribedInPlainWords() {
+    server.stop(0);
+
+    assertThatThrownBy(() -> store.get("k", 1))
+        .isInstanceOf(Unreachable.class)
+        .hasMessageContaining("accepts no connection")
+        .hasMessageNotContaining("Exception");
+  }
+
+  @Test
   void whatPassesIsRepeatedButNotForEver() throws StorageFailure {
     answers.addAll(
         List.of(error(503, "SlowDown"), CUT, error(400, "RequestTimeout"), new Answer(200, "x")));

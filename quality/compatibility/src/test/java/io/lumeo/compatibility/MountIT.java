@@ -7,6 +7,7 @@ import io.lumeo.rest.client.DirectoryPool;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -125,12 +126,33 @@ class MountIT {
     }
     Files.writeString(mountPoint.resolve("note"), "as it is");
 
-    var before = Files.createDirectory(scratch.resolve("before"));
+    var before = scratch.resolve("missing/before");
     lumeo.mount("s", before);
 
     assertThat(before.resolve("note")).hasContent("as it was");
     assertThat(mountPoint.resolve("note")).hasContent("as it is");
     Tool.named("touch").run(before.resolve("new")).expectExit(1);
+  }
+
+  /// The capability only lets the user reach this checkout and the pool.
+  @Test
+  void anOrdinaryUserIsToldThatMountingRequiresRoot() {
+    var result =
+        Tool.named("setpriv")
+            .run(
+                "--reuid=" + STRANGER,
+                "--inh-caps=+dac_override",
+                "--ambient-caps=+dac_override",
+                "--securebits=+no_setuid_fixup",
+                Launcher.path(),
+                "volume",
+                "mount",
+                "v",
+                mountPoint,
+                "--dir",
+                served);
+
+    assertThat(result.expectExit(8).stderr()).contains("require root");
   }
 
   @Test

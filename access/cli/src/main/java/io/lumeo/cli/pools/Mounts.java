@@ -11,6 +11,7 @@ import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,10 +63,12 @@ final class Mounts {
       boolean suid,
       boolean dev) {}
 
-  /// Mounts the volume, or leaves everything as it was.
+  /// Mounts the volume. A failure leaves nothing behind but the mount point.
   Mount mount(Request request) throws IOException {
     var socket = check(request);
+    requireRoot();
     clearLeftovers(request.name());
+    Files.createDirectories(request.mountPoint());
     var mount =
         Mount.planned(
             request.name(),
@@ -88,10 +91,10 @@ final class Mounts {
   /// @return the NBD socket
   String check(Request request) throws IOException {
     var socket = gateway.isPresent() ? gateway.get().socket().toString() : serverSocket();
-    if (!Files.isDirectory(request.mountPoint())) {
-      throw new StorageException.NotFound(
-          "there is no directory %s; make it with 'mkdir -p %s'"
-              .formatted(request.mountPoint(), request.mountPoint()));
+    if (Files.exists(request.mountPoint(), LinkOption.NOFOLLOW_LINKS)
+        && !Files.isDirectory(request.mountPoint())) {
+      throw new StorageException.InvalidArgument(
+          "%s is not a directory; name another mount point".formatted(request.mountPoint()));
     }
     var mountedAt = mountPoint(request.name());
     if (mountedAt.isPresent()) {
@@ -100,6 +103,13 @@ final class Mounts {
               .formatted(request.name(), mountedAt.get(), arguments(request.name(), directory)));
     }
     return socket;
+  }
+
+  private static void requireRoot() throws StorageException {
+    if (!TrustedFolder.callerIsRoot()) {
+      throw new StorageException.Denied(
+          "mounting and unmounting require root; run the command again with sudo");
+    }
   }
 
   private String serverSocket() throws IOException {
@@ -292,6 +302,7 @@ final class Mounts {
   /// Unmounts the volume and takes everything down that was set up for it.
   Mount umount(String name) throws IOException {
     var mount = find(name);
+    requireRoot();
     undo(mount);
     return mount;
   }

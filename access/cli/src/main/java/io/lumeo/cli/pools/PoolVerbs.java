@@ -49,6 +49,12 @@ public final class PoolVerbs {
         new Entry(
             "volume umount",
             "Unmounts a volume and takes away all that 'mount' set up for it.",
-            () -> new VolumeUmount(session, storage)));
+            () -> new VolumeUmount(session, storage)),
+        new Entry(
+            "snapshot mount",
+            "Mount the file system of a snapshot read-only; requires root.",
+            () -> new VolumeMount(session, storage)),
+        new Entry(
+            "snapshot umount", "Unmount a snapshot.", () -> new VolumeUmount(session, storage)));
   }
 }

@@ -6,6 +6,7 @@ import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -44,6 +45,7 @@ class Tools {
 
   /// Starts a program that goes on by itself.
   Process start(String debianPackage, ProcessBuilder builder) throws IOException {
+    builder.command(withSystemPath(builder.command()));
     try {
       return builder.start();
     } catch (IOException e) {
@@ -58,6 +60,19 @@ class Tools {
       throw new StorageException.Unsupported(
           "%s cannot be run; install the package %s".formatted(program, debianPackage));
     }
+  }
+
+  /// After `su` or under cron, `PATH` lacks the directories of `losetup`, `blkid` and `mkfs`.
+  private static List<String> withSystemPath(List<String> command) {
+    var resolved = new ArrayList<>(command);
+    if (!isInstalled(command.getFirst())) {
+      Stream.of("/usr/sbin", "/sbin")
+          .map(directory -> Path.of(directory, command.getFirst()))
+          .filter(Files::isExecutable)
+          .findFirst()
+          .ifPresent(program -> resolved.set(0, program.toString()));
+    }
+    return resolved;
   }
 
   private static boolean isInstalled(String program) {
