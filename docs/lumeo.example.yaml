@@ -84,6 +84,7 @@ policies:
       - to: backup
         pool: vg1/copies
         retention: {daily: 30, monthly: 24}
+        comparison: {schedule: H 3 * * 0}  # read both sides in full every Sunday
         maximumAge: 2d               # when the newest is older, it is said
     pingFile: /etc/lumeo/databases.ping
 

@@ -178,6 +178,8 @@ export interface VolumeOption {
 export interface Volume extends StorageObject {
   isSnapshot: boolean;
   isReadOnly: boolean;
+  isIncompleteCopy: boolean;
+  isDivergedCopy: boolean;
   pool: string;
   poolUuid: string;
   origin: string | null;

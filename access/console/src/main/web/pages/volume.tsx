@@ -22,7 +22,7 @@ import { Keeping } from './keeping.tsx';
 import { MoveButton, Moving } from './migration.tsx';
 import { MakePolicy } from './policies.tsx';
 import { Recovery } from './recovery.tsx';
-import { fillOf, takenBytes } from './volumes.tsx';
+import { fillOf, takenBytes, kindOf } from './volumes.tsx';
 
 interface Of {
   volume: Located<Volume>;
@@ -228,7 +228,7 @@ function Properties({ volume }: Of) {
           <Link href={to('pools', volume.system, volume.poolUuid)}>{`${volume.system}:${volume.pool}`}</Link>
         </Fact>
         <Fact name={t.size}>{bytes(volume.sizeBytes)}</Fact>
-        <Fact name={t.kind}>{t.held[volume.kind] ?? volume.kind}</Fact>
+        <Fact name={t.kind}>{t.held[kindOf(volume)] ?? volume.kind}</Fact>
         {volume.fileSystem && (
           <Fact name={t.volumes.fileSystem}>
             {[volume.isUnlocked !== false && volume.fileSystem, volume.mountPoint, encryption].filter(Boolean).join(' · ')}

@@ -74,7 +74,12 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
   const whereOf = (each: Located<Volume>): string => `${each.system}:${each.pool}`;
   const columns: (Column<Located<Volume>> | false)[] = [
     { key: 'state', title: t.state, show: (each) => <Status of={each} />, by: byStatus },
-    { key: 'name', title: t.name, show: (each) => each.name, by: (each) => each.name },
+    {
+      key: 'name',
+      title: t.name,
+      show: (each) => (kindOf(each) === each.kind ? each.name : `${each.name} (${t.held[kindOf(each)]})`),
+      by: (each) => each.name,
+    },
     isSnapshots && { key: 'origin', title: t.origin, show: (each) => each.origin ?? '–', by: (each) => each.origin ?? '', isExtra: true },
     !isPart && { key: 'pool', title: t.pool, show: whereOf, by: whereOf, isExtra: true },
     isSnapshots && { key: 'created', title: t.created, show: (each) => <Time at={each.createdAt} />, by: (each) => each.createdAt ?? '', isExtra: true },
@@ -131,4 +136,9 @@ export function fillOf(volume: Volume): { used: number; whole: number } | null {
 
 function textOf({ system, path, origin, policy, tags }: Located<Volume>): string {
   return [`${system}:${path}`, origin, policy, ...tags].join(' ');
+}
+
+/** The kind to display: a copy that cannot be relied on must not look like a snapshot. */
+export function kindOf(volume: Volume): string {
+  return volume.isIncompleteCopy ? 'incomplete' : volume.isDivergedCopy ? 'diverged' : volume.kind;
 }

@@ -6,7 +6,9 @@ import io.lumeo.nbd.Export;
 import io.lumeo.nbd.ExportInfo;
 import io.lumeo.nbd.Exports;
 import io.lumeo.nbd.MetadataContext;
+import io.lumeo.pools.PoolParts;
 import io.lumeo.pools.Serving;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.Volume;
@@ -55,7 +57,7 @@ public final class PoolExports implements Exports {
   /// The empty name asks for a default; there is one when there is one volume.
   @Override
   public Export open(String name) throws IOException {
-    var volume = volumes.get(name.isEmpty() ? onlyVolume() : name);
+    var volume = find(name);
     enter(volume);
     try {
       // Read again after entering: until then it could still be moved to the trash.
@@ -71,9 +73,25 @@ public final class PoolExports implements Exports {
     }
   }
 
+  private Volume find(String name) throws StorageException {
+    if (name.startsWith(PoolParts.INCOMPLETE_EXPORT_PREFIX)) {
+      var copy = volumes.get(name.substring(PoolParts.INCOMPLETE_EXPORT_PREFIX.length()));
+      if (OwnTags.isArriving(copy.tags())) {
+        return copy;
+      }
+    }
+    var volume = volumes.get(name.isEmpty() ? onlyVolume() : name);
+    if (OwnTags.isArriving(volume.tags())) {
+      throw new StorageException.NotFound(IncompleteCopies.refusal(name));
+    }
+    return volume;
+  }
+
   /// Whether a volume is offered to clients that do not name one.
   static boolean isListed(Volume volume) {
-    return !volume.isSnapshot() && !OwnTags.isInTrash(volume.tags());
+    return !volume.isSnapshot()
+        && !OwnTags.isInTrash(volume.tags())
+        && !OwnTags.isArriving(volume.tags());
   }
 
   private String onlyVolume() throws StorageException {

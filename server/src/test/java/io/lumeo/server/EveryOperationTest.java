@@ -31,6 +31,7 @@ class EveryOperationTest {
           "POST /api/v1/systems/{system}/volumes/{volume}/lock",
           "POST /api/v1/systems/{system}/volumes/{volume}/unlock",
           "POST /api/v1/systems/{system}/snapshots/{snapshot}/copy",
+          "POST /api/v1/systems/{system}/snapshots/{snapshot}/compare",
           "POST /api/v1/systems/{system}/snapshots/{snapshot}/download");
 
   /// What it has not either, and `ClusterApiTest` asks of a cluster.

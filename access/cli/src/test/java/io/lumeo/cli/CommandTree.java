@@ -64,7 +64,7 @@ final class CommandTree {
     commands.retainAll(having("--catalogue"));
     commands.removeIf(command ->
         command.matches(
-            "(lvm|plan|host) .*|forecast|\\w+ copy|snapshot (hold|release|restore|verify)"));
+            "(lvm|plan|host) .*|forecast|\\w+ copy|snapshot (compare|hold|release|restore|verify)"));
     return commands;
   }
 

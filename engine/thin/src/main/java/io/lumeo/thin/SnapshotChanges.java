@@ -54,6 +54,19 @@ final class SnapshotChanges {
     emit();
   }
 
+  /// Visits the mappings that are older than the snapshot itself.
+  void tellInherited() throws IOException {
+    metadata.forEachDifference(
+        null,
+        snapshot,
+        runEnd / blockBytes,
+        Math.ceilDiv(end, blockBytes),
+        (block, _, mapping) ->
+            Mapping.time(mapping) >= snapshot.creationTime
+                || add(block, block + 1, ExtentState.DATA));
+    emit();
+  }
+
   private void addDifferencesFrom(long first, DeviceState older) throws IOException {
     long common = Math.min(older.sizeBytes, end);
     metadata.forEachDifference(

@@ -641,6 +641,12 @@ public final class ThinDevice implements BlockDevice {
     new SnapshotChanges(pool, state, begin, visitor).tell(since == null ? null : since.state);
   }
 
+  /// See [Volumes#inherited].
+  void inherited(ExtentVisitor visitor) throws IOException {
+    requireOpen();
+    new SnapshotChanges(pool, state, 0, visitor).tellInherited();
+  }
+
   // Common
 
   /// Where in the data device a byte of a mapped virtual block is.

@@ -1403,6 +1403,17 @@ public final class Volumes implements Closeable {
     }
   }
 
+  /// Visits, in ascending order, the ranges that a snapshot still maps as it did when its thin
+  /// device was created. Lumeo never changes a snapshot, but the kernel can write to one, which
+  /// renews the mapping's time, and a repair can drop mappings.
+  ///
+  /// @throws StorageException.InvalidArgument if it is not a snapshot
+  public void inherited(String snapshot, ExtentVisitor visitor) throws IOException {
+    try (var device = open(unchanging(snapshot).id())) {
+      device.inherited(visitor);
+    }
+  }
+
   private Volume unchanging(String name) throws StorageException {
     var volume = get(name);
     if (!volume.isSnapshot()) {

@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 /// @param snapshot the name of the snapshot
 /// @param takenAt when the snapshot was taken
 /// @param sizeBytes of the snapshot, in whole sectors
+/// @param sectorBytes the sector size that its content was written for
 /// @param dataBytes what its chunks hold together
 /// @param chunks how many entries the index has
 /// @param index the SHA-256 of the index, in hexadecimal
@@ -22,6 +23,7 @@ public record Manifest(
     String snapshotUuid,
     Instant takenAt,
     long sizeBytes,
+    int sectorBytes,
     long dataBytes,
     int chunks,
     String index) {
@@ -43,6 +45,9 @@ public record Manifest(
         "a uuid is not valid");
     require(
         sizeBytes > 0 && sizeBytes <= 1L << 62 && sizeBytes % Units.SECTOR_BYTES == 0,
+        "its size is not valid");
+    require(
+        sectorBytes >= Units.SECTOR_BYTES && Integer.bitCount(sectorBytes) == 1,
         "its size is not valid");
     require(dataBytes >= 0 && dataBytes <= sizeBytes, "it holds more than its size");
     require(chunks >= 0 && chunks <= ChunkIndex.MAX_CHUNKS, "it has too many chunks");

@@ -1,15 +1,16 @@
 package io.lumeo.buckets;
 
 import io.lumeo.copies.Copied;
+import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.copies.TargetSpace;
+import io.lumeo.copies.ZeroCheck;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Progress;
-import io.lumeo.storage.RunDigest;
 import io.lumeo.storage.Sha256;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
@@ -17,7 +18,6 @@ import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -25,9 +25,9 @@ import java.util.TreeSet;
 /// Brings a copy from a bucket into a pool of any storage system, as a read-only snapshot. For one
 /// thread.
 ///
-/// Each chunk is checked against its name, and each batch against the sum of what the target reads
-/// from its disk. Until all has arrived it is no snapshot, and the next attempt fetches only the
-/// chunks that are not in it. The bucket is only read.
+/// Each chunk is checked against its name, and the whole snapshot once more when it is read-only.
+/// Until then it is an incomplete copy, and the next attempt fetches only the chunks that are not
+/// in it. The bucket is only read.
 public final class SnapshotDownload {
   private final Bucket bucket;
   private final Manifest manifest;
@@ -64,6 +64,7 @@ public final class SnapshotDownload {
   public Optional<Volume> there() {
     return present.stream()
         .filter(one -> one.readOnly() && !OwnTags.isArriving(one.tags()))
+        .filter(one -> !one.tags().contains(OwnTags.DIVERGED))
         .findFirst();
   }
 
@@ -82,25 +83,79 @@ public final class SnapshotDownload {
   /// @throws StorageFailure.OutOfSpace before the pool is full
   public Copied copy(String name, SnapshotCopier.Applier applier, Progress progress)
       throws StorageFailure {
-    var whole = there();
-    if (whole.isPresent()) {
-      return new Copied(whole.get().uuid(), whole.get().name(), 0, Optional.empty(), true);
-    }
     var chunks = bucket.chunks(manifest);
-    var begun = begun();
-    if (begun.isEmpty()) {
+    var warnings = new ArrayList<>(sectorSizes().warnings());
+    var whole = there().orElse(null);
+    if (whole != null) {
+      if (matches(whole.uuid(), chunks, progress)) {
+        return new Copied(whole.uuid(), whole.name(), 0, Optional.empty(), true, List.of());
+      }
+      applier.complete(
+          target,
+          new Change.SetTags(
+              whole.uuid(), new TreeSet<>(List.of(OwnTags.DIVERGED)), new TreeSet<>()));
+      warnings.add("%s differs from the backup and is marked as diverged".formatted(whole.name()));
+    }
+    var begun = begun().orElse(null);
+    var called = begun == null ? name : begun.name();
+    if (begun != null) {
+      long fetched = begun.readOnly() ? 0 : fetchAll(begun.uuid(), chunks, true, progress);
+      if (completeOrDelete(begun.uuid(), chunks, applier, progress)) {
+        return new Copied(begun.uuid(), called, fetched, Optional.empty(), false, warnings);
+      }
+      warnings.add(
+          "the incomplete copy %s had been modified, so the copy started over".formatted(called));
+    } else {
       room.check(extents(chunks));
     }
-    var volume =
-        begun.isPresent()
-            ? begun.get().uuid()
-            : applier.complete(target, beginning(name)).volumes().getFirst();
+    var volume = applier.complete(target, beginning(called)).volumes().getFirst();
+    long fetched = fetchAll(volume, chunks, false, progress);
+    if (!completeOrDelete(volume, chunks, applier, progress)) {
+      throw new CommandFailed(
+          "what has arrived on %s is not what was read from %s; look at its disks, then copy again"
+              .formatted(target.name(), bucket.name()));
+    }
+    return new Copied(volume, called, fetched, Optional.empty(), false, warnings);
+  }
+
+  /// Returns whether the copy equals the backup, and so was completed.
+  private boolean completeOrDelete(
+      String volume, List<Chunk> chunks, SnapshotCopier.Applier applier, Progress progress)
+      throws StorageFailure {
+    applier.complete(target, new Change.SealCopy(volume));
+    boolean equal = matches(volume, chunks, progress);
+    applier.complete(target, equal ? new Change.CompleteCopy(volume) : new Change.Purge(volume));
+    return equal;
+  }
+
+  /// Whether a snapshot holds these chunks, and zeroes everywhere else.
+  private boolean matches(String snapshot, List<Chunk> chunks, Progress progress)
+      throws StorageFailure {
+    var mapped = target.delta(snapshot, null).inWholeSectors(Long.MAX_VALUE).written();
+    long done = 0;
+    for (var batch : Chunk.batches(chunks)) {
+      if (progress.isCancelled()) {
+        throw new StorageFailure.Cancelled(
+            "copying was interrupted; the next attempt goes on from there");
+      }
+      if (!missing(snapshot, batch, false).isEmpty()) {
+        return false;
+      }
+      done += Extent.sum(extents(batch));
+      progress.report("verify", done, manifest.dataBytes());
+    }
+    return ZeroCheck.readsAsZeroes(target, snapshot, Extent.subtract(mapped, extents(chunks)));
+  }
+
+  /// Returns the bytes that were fetched.
+  private long fetchAll(String volume, List<Chunk> chunks, boolean resumes, Progress progress)
+      throws StorageFailure {
     long fetched = 0;
     long done = 0;
     try (var requests = new Requests(progress)) {
       for (var batch : Chunk.batches(chunks)) {
         requests.checkNotStopped();
-        var missing = begun.isPresent() ? missing(volume, batch) : batch;
+        var missing = resumes ? missing(volume, batch, true) : batch;
         done += Extent.sum(extents(batch));
         if (!missing.isEmpty()) {
           fetched += fetch(volume, missing, requests, progress, done);
@@ -108,9 +163,7 @@ public final class SnapshotDownload {
         progress.report("copy", done, manifest.dataBytes());
       }
     }
-    applier.complete(target, new Change.CompleteCopy(volume));
-    return new Copied(
-        volume, begun.map(Volume::name).orElse(name), fetched, Optional.empty(), false);
+    return fetched;
   }
 
   /// One that began as another snapshot's copy has data where this one has holes.
@@ -120,7 +173,12 @@ public final class SnapshotDownload {
         .findFirst();
   }
 
-  private Change.BeginCopy beginning(String name) {
+  /// The sector sizes of the backup and of the target pool.
+  public SectorSizes sectorSizes() throws StorageFailure {
+    return new SectorSizes(manifest.sectorBytes(), target.sectorBytes(pool.uuid()));
+  }
+
+  private Change.BeginCopy beginning(String name) throws StorageFailure {
     return new Change.BeginCopy(
         pool.uuid(),
         name,
@@ -129,14 +187,17 @@ public final class SnapshotDownload {
         manifest.snapshotUuid(),
         manifest.volumeUuid(),
         manifest.takenAt(),
-        new TreeSet<>(
-            List.of(
-                OwnTags.copiedFrom("s3", manifest.volume()), OwnTags.content(manifest.index()))));
+        sectorSizes()
+            .addTo(
+                List.of(
+                    OwnTags.copiedFrom("s3", manifest.volume()),
+                    OwnTags.content(manifest.index()))));
   }
 
-  private List<Chunk> missing(String volume, List<Chunk> batch) throws StorageFailure {
+  private List<Chunk> missing(String volume, List<Chunk> batch, boolean writable)
+      throws StorageFailure {
     var missing = new ArrayList<Chunk>();
-    try (var parts = target.open(volume, extents(batch), true)) {
+    try (var parts = target.open(volume, extents(batch), writable)) {
       long position = 0;
       for (var chunk : batch) {
         var content = new byte[chunk.lengthBytes(manifest.sizeBytes())];
@@ -159,7 +220,7 @@ public final class SnapshotDownload {
     var extents = extents(chunks);
     room.checkNow(extents);
     try (var parts = target.open(volume, extents, true)) {
-      var digest = new RunDigest();
+
       long position = 0;
       for (var chunk : chunks) {
         long at = position;
@@ -167,18 +228,14 @@ public final class SnapshotDownload {
           var content = ByteBuffer.wrap(bucket.content(chunk, manifest));
           return () -> {
             progress.report("copy", doneBytes - parts.sizeBytes() + at, manifest.dataBytes());
-            digest.add(content);
+
             parts.write(at, content);
           };
         });
         position += chunk.lengthBytes(manifest.sizeBytes());
       }
       requests.finish();
-      if (!Arrays.equals(digest.end(), parts.digest())) {
-        throw new CommandFailed(
-            "what has arrived on %s is not what was read from %s; look at its disks, then copy again"
-                .formatted(target.name(), bucket.name()));
-      }
+
       return position;
     }
   }

@@ -1,5 +1,6 @@
 package io.lumeo.buckets;
 
+import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.Health;
@@ -153,6 +154,13 @@ public final class SnapshotUpload {
       return new Work(List.of(), unread);
     }
     var changed = changedSince(base.get(), unread.navigableKeySet());
+    // The base may have been written to or trimmed since it was uploaded.
+    var uploaded =
+        earlier.stream().flatMap(chunk -> chunk.extents(base.get().sizeBytes()).stream()).toList();
+    var unproven =
+        Extent.subtract(
+            Extent.union(mapped, uploaded), source.unmodifiedExtents(base.get().snapshotUuid()));
+    changed.addAll(Chunk.blocksOf(unproven).keySet());
     var kept = new ArrayList<Chunk>();
     for (var chunk : earlier) {
       long length = chunk.lengthBytes(snapshot.sizeBytes());
@@ -208,7 +216,8 @@ public final class SnapshotUpload {
     return Chunk.extents(slot.getKey(), slot.getValue(), snapshot.sizeBytes());
   }
 
-  private Manifest manifest(String name, Collection<Chunk> chunks, String index) {
+  private Manifest manifest(String name, Collection<Chunk> chunks, String index)
+      throws StorageFailure {
     var origin = SnapshotCopier.originOf(snapshot);
     var volume =
         inventory
@@ -225,6 +234,7 @@ public final class SnapshotUpload {
         snapshot.uuid(),
         SnapshotCopier.takenAt(snapshot),
         snapshot.sizeBytes(),
+        SectorSizes.ofContent(source, snapshot),
         chunks.stream().mapToLong(chunk -> chunk.lengthBytes(snapshot.sizeBytes())).sum(),
         chunks.size(),
         index);

@@ -103,6 +103,37 @@ class BucketTest {
   }
 
   @Test
+  void aBaseThatWasTrimmedSinceItsUploadIsReadAgain() throws StorageFailure {
+    write(0, BLOCK);
+    var monday = snapshot("monday");
+    upload(monday);
+    here.discard(monday.uuid(), new Extent(0, BLOCK));
+    here.discard(home, new Extent(0, BLOCK));
+
+    var tuesday = snapshot("tuesday");
+    assertComesBack(tuesday, upload(tuesday).copy());
+  }
+
+  @Test
+  void aDownloadThatWasWrittenToIsNotTrusted() throws StorageFailure {
+    write(0, SLOT);
+    var monday = snapshot("monday");
+    var copy = upload(monday).copy();
+    var there = system("there");
+    var hole = new Extent(9 * SLOT, BLOCK);
+    store.once("get " + chunkKey(copy, 1), BucketTest::cut);
+    assertThatThrownBy(() -> download(copy, there)).isInstanceOf(Unreachable.class);
+
+    there.overwrite(there.contents().volumes().getFirst().uuid(), hole);
+    var resumed = download(copy, there).volume();
+    assertThat(here.holdsSame(monday.uuid(), there, resumed)).isTrue();
+
+    there.overwrite(resumed, hole);
+    var repeated = downloadOf(copy, there).copy("again", APPLIER, NONE).volume();
+    assertThat(here.holdsSame(monday.uuid(), there, repeated)).isTrue();
+  }
+
+  @Test
   void aForgedCopyThatWasRestoredDoesNotPassForTheTrueOne() throws StorageFailure {
     write(0);
     var monday = snapshot("monday");
@@ -118,6 +149,7 @@ class BucketTest {
             monday.uuid(),
             other.takenAt(),
             other.sizeBytes(),
+            other.sectorBytes(),
             other.dataBytes(),
             other.chunks(),
             other.index());

@@ -311,6 +311,13 @@ final class CephSystem implements StorageSystem {
     return delta;
   }
 
+  /// No client can write to an RBD snapshot.
+  @Override
+  public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+    var found = item(snapshot);
+    return found.isSnapshot() ? List.of(new Extent(0, found.sizeBytes())) : List.of();
+  }
+
   @Override
   public VolumeParts open(String volume, List<Extent> parts, boolean writable)
       throws StorageFailure {

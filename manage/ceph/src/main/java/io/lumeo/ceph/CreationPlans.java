@@ -223,11 +223,19 @@ record CreationPlans(Drafting draft, Witness witness) {
         change.name(), base.name());
   }
 
-  void completeCopy(Change.CompleteCopy change) throws StorageFailure {
-    var image = draft.usable(change.volume());
+  /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
+  void sealCopy(String uuid, boolean complete) throws StorageFailure {
+    var image = draft.usable(uuid);
     var tags = new TreeSet<>(image.label().tags());
-    if (!tags.removeIf(tag -> OwnTags.isArriving(List.of(tag)))) {
+    if (!OwnTags.isArriving(tags)) {
       draft.note("'%s' is not about to become a copy", image.name());
+      return;
+    }
+    if (complete) {
+      tags.removeIf(tag -> OwnTags.isArriving(List.of(tag)));
+    }
+    if (image.isSnapshot()) {
+      draft.label(image, image.label().withTags(tags));
       return;
     }
     draft.claim(image.name(), image);

@@ -63,7 +63,7 @@ record Diffs(CephClient client) {
     }
     var held =
         base == null ? List.<Extent>of() : diff(range(base, null), snapshot.sizeBytes()).written();
-    return new Delta(own.written(), without(held, own.written()));
+    return new Delta(own.written(), Extent.subtract(held, own.written()));
   }
 
   private Delta diff(Range range, long sizeBytes, String... options) throws StorageFailure {
@@ -115,12 +115,12 @@ record Diffs(CephClient client) {
       changed.addAll(delta.emptied());
       changed.add(new Extent(item.sizeBytes(), Long.MAX_VALUE - item.sizeBytes()));
       changed.sort(Comparator.comparingLong(Extent::offset));
-      var kept = without(held, changed);
+      var kept = Extent.subtract(held, changed);
       if (before != null) {
         spaces.add(
             new SnapshotSpace(
                 before.uuid(),
-                Extent.sum(fresh) - Extent.sum(without(fresh, changed)),
+                Extent.sum(fresh) - Extent.sum(Extent.subtract(fresh, changed)),
                 Extent.sum(held) - Extent.sum(kept)));
       }
       fresh = delta.written();
@@ -128,26 +128,5 @@ record Diffs(CephClient client) {
       before = item;
     }
     return spaces;
-  }
-
-  /// What is in `all` and not in `others`. Both are in ascending order.
-  static List<Extent> without(List<Extent> all, List<Extent> others) {
-    var rest = new ArrayList<Extent>();
-    int next = 0;
-    for (var extent : all) {
-      long at = extent.offset();
-      while (at < extent.end()) {
-        while (next < others.size() && others.get(next).end() <= at) {
-          next++;
-        }
-        long until =
-            next < others.size() ? Math.min(extent.end(), others.get(next).offset()) : extent.end();
-        if (until > at) {
-          rest.add(new Extent(at, until - at));
-        }
-        at = until == extent.end() ? until : others.get(next).end();
-      }
-    }
-    return rest;
   }
 }

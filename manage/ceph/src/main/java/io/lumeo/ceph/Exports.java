@@ -65,7 +65,7 @@ final class Exports {
                 .anyMatch(older ->
                     older.id() == asked.range().sinceId()
                         && older.name().equals(asked.range().since()))
-            && Diffs.without(parts, asked.written()).isEmpty();
+            && Extent.subtract(parts, asked.written()).isEmpty();
     return fits ? Objects.requireNonNull(asked).range() : Diffs.range(item, null);
   }
 

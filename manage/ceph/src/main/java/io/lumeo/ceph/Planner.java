@@ -1,6 +1,7 @@
 package io.lumeo.ceph;
 
 import io.lumeo.storage.Change;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
@@ -33,6 +34,7 @@ record Planner(Drafting draft, Witness witness) {
       case Change.CreateVolume c -> c.pool();
       case Change.CreateSnapshot c -> c.volume();
       case Change.CreateClone c -> c.source();
+      case Change.SealCopy c -> c.volume();
       case Change.CompleteCopy c -> c.volume();
       case Change.ExtendVolume c -> c.volume();
       case Change.GrowFileSystem c -> c.volume();
@@ -57,6 +59,10 @@ record Planner(Drafting draft, Witness witness) {
 
   void plan(Change change) throws StorageFailure {
     VolumeOption.checkNone(change);
+    for (var uuid : IncompleteCopies.usedBy(change)) {
+      var used = draft.at(uuid).listing().get(uuid);
+      IncompleteCopies.check(used.name(), used.tags());
+    }
     var creation = new CreationPlans(draft, witness);
     var sizes = new SizePlans(draft, witness);
     var trash = new TrashPlans(draft, witness);
@@ -66,7 +72,8 @@ record Planner(Drafting draft, Witness witness) {
       case Change.CreateSnapshots c -> creation.snapshots(c.snapshots());
       case Change.CreateClone c -> creation.cloneOf(c);
       case Change.BeginCopy c -> creation.beginCopy(c);
-      case Change.CompleteCopy c -> creation.completeCopy(c);
+      case Change.SealCopy c -> creation.sealCopy(c.volume(), false);
+      case Change.CompleteCopy c -> creation.sealCopy(c.volume(), true);
       case Change.ExtendVolume c -> sizes.extend(c);
       case Change.GrowFileSystem c -> sizes.growFileSystem(c);
       case Change.ShrinkVolume c -> sizes.shrink(c);

@@ -7,7 +7,7 @@ import java.util.Optional;
 /// A preview of copying one snapshot.
 ///
 /// @param snapshot the source snapshot
-/// @param there its copy, if there is one already: nothing is to be done then
+/// @param there its copy, if there is one already: it is only verified then
 /// @param begun an interrupted copy to resume
 /// @param base an earlier copy to start from, with its source snapshot
 /// @param delta what to transfer; empty if the copy exists
@@ -15,12 +15,5 @@ public record CopyProposal(
     Volume snapshot,
     Optional<Volume> there,
     Optional<Volume> begun,
-    Optional<Base> base,
-    Delta delta) {
-
-  /// A snapshot that both systems have.
-  ///
-  /// @param snapshot on the source system
-  /// @param copy on the other system
-  public record Base(Volume snapshot, Volume copy) {}
-}
+    Optional<CopyPair> base,
+    Delta delta) {}

@@ -1,12 +1,13 @@
 package io.lumeo.copies;
 
-import io.lumeo.copies.CopyProposal.Base;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Delta;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
 import io.lumeo.storage.StorageFailure.NotFound;
@@ -17,16 +18,20 @@ import io.lumeo.storage.Words;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /// Copies snapshots incrementally from one storage system to another, which may be of another kind.
 ///
-/// A copy starts as a snapshot of the previous copy, receives the delta and becomes read-only. So
-/// the target cannot diverge, a delta cannot hit the wrong base, and an interrupted copy damages
-/// only itself and is resumed. A tag on the copy names its source, so neither side keeps state.
+/// A copy starts as a clone of an earlier copy and receives the delta. It is then made read-only
+/// and compared with its source, and only then marked as complete. The earlier copy and its source
+/// are checked for modifications first; see [CopyVerifier]. An interrupted copy is resumed. A tag
+/// on the copy names its source, so neither side keeps state.
 ///
 /// The last copied snapshot is held on the source until the next copy is complete; without it the
 /// whole volume would be sent again.
@@ -76,7 +81,7 @@ public final class SnapshotCopier {
     var proposal = propose(request.snapshot(), request.pool(), source.outline(), there);
     if (proposal.there().isEmpty() && proposal.begun().isEmpty()) {
       room(there, request.pool()).check(proposal.delta().written());
-      var _ = target.plan(beginning(request, proposal));
+      var _ = target.plan(beginning(request, proposal, request.tags()));
     }
     return proposal;
   }
@@ -85,40 +90,39 @@ public final class SnapshotCopier {
       throws StorageFailure {
     var snapshot = here.volume(uuid).orElseThrow(() -> gone(source, uuid));
     checkUnchanging(here, snapshot);
-    var copies =
-        there.volumes().stream()
-            .filter(copy -> copy.pool().equals(pool) && isOfSameVolume(copy, snapshot))
-            .toList();
-    var same = copies.stream().filter(copy -> isCopyOf(copy, uuid)).toList();
+    var pairs = pairs(snapshot, pool, here, there).filter(CopyPair::isReadOnly).toList();
     var whole =
-        same.stream()
-            .filter(copy -> !OwnTags.isArriving(copy.tags()))
+        pairs.stream()
+            .filter(pair -> isCopyOf(pair.copy(), uuid))
+            .map(CopyPair::copy)
             .findFirst()
             .or(() -> original(snapshot, pool, there));
     if (whole.isPresent()) {
       return new CopyProposal(
           snapshot, whole, Optional.empty(), Optional.empty(), new Delta(List.of(), List.of()));
     }
-    for (var begun : same) {
+    for (var begun : incompleteCopies(snapshot, pool, there)) {
       var began = OwnTags.arrivingOnIn(begun.tags());
-      var base =
-          began
-              .flatMap(id -> withContentOf(id, here))
-              .filter(Volume::readOnly)
-              .map(was -> new Base(was, begun));
-      if (began.isEmpty() || base.isPresent()) {
+      var older = began.flatMap(id -> withContentOf(id, here)).filter(Volume::readOnly);
+      if (isCopyOf(begun, uuid) && (began.isEmpty() || older.isPresent())) {
+        var base =
+            pairs.stream().filter(pair -> older.equals(Optional.of(pair.snapshot()))).findFirst();
         return new CopyProposal(
-            snapshot, Optional.empty(), Optional.of(begun), base, delta(snapshot, base));
+            snapshot, Optional.empty(), Optional.of(begun), base, delta(snapshot, older, pool));
       }
     }
-    var base =
-        base(snapshot, Stream.concat(copied(here, copies), moved(snapshot, pool, here, there)));
+    var base = closest(snapshot, pairs.stream());
     return new CopyProposal(
-        snapshot, Optional.empty(), Optional.empty(), base, delta(snapshot, base));
+        snapshot,
+        Optional.empty(),
+        Optional.empty(),
+        base,
+        delta(snapshot, base.map(CopyPair::snapshot), pool));
   }
 
   /// Refuses what could change while it is copied.
   public static void checkUnchanging(Inventory here, Volume snapshot) throws Refused {
+    IncompleteCopies.check(snapshot);
     if (!snapshot.isSnapshot()) {
       throw new Refused(
           "%s is no snapshot, and would change while it is copied; take one of it"
@@ -134,22 +138,24 @@ public final class SnapshotCopier {
   /// The original snapshot, when a copy is sent back to its source.
   private static Optional<Volume> original(Volume copy, String pool, Inventory there) {
     return OwnTags.copiedIn(copy.tags())
+        .filter(_ -> !copy.tags().contains(OwnTags.DIVERGED))
         .flatMap(there::volume)
         .filter(snapshot ->
             snapshot.isSnapshot() && snapshot.readOnly() && snapshot.pool().equals(pool));
   }
 
-  private Delta delta(Volume snapshot, Optional<Base> base) throws StorageFailure {
-    var older = base.map(common -> common.snapshot().uuid()).orElse(null);
-    return source.delta(snapshot.uuid(), older).inWholeSectors(snapshot.sizeBytes());
+  private Delta delta(Volume snapshot, Optional<Volume> older, String pool) throws StorageFailure {
+    return source
+        .delta(snapshot.uuid(), older.map(Volume::uuid).orElse(null))
+        .alignedTo(target.sectorBytes(pool), snapshot.sizeBytes());
   }
 
-  /// A complete copy that was made writable no longer counts as a copy.
-  private static boolean isOfSameVolume(Volume copy, Volume snapshot) {
-    return OwnTags.trashedNameIn(copy.tags()).isEmpty()
-        && (copy.readOnly() || OwnTags.isArriving(copy.tags()))
-        && OwnTags.copiedIn(copy.tags()).isPresent()
-        && originOf(snapshot).equals(copy.origin());
+  /// The incomplete copies in a pool of any snapshot of the same volume.
+  private static List<Volume> incompleteCopies(Volume snapshot, String pool, Inventory there) {
+    return there.volumes().stream()
+        .filter(copy -> copy.isIncompleteCopy() && !OwnTags.isInTrash(copy.tags()))
+        .filter(copy -> copy.pool().equals(pool) && originOf(snapshot).equals(copy.origin()))
+        .toList();
   }
 
   private static boolean isCopyOf(Volume copy, String snapshot) {
@@ -177,41 +183,33 @@ public final class SnapshotCopier {
                 .findFirst());
   }
 
-  /// The snapshots that have one of these copies.
-  private static Stream<Base> copied(Inventory here, List<Volume> copies) {
-    return copies.stream()
-        .filter(copy -> !OwnTags.isArriving(copy.tags()))
-        .flatMap(copy ->
-            OwnTags.copiedIn(copy.tags())
-                .flatMap(here::volume)
-                .map(was -> new Base(was, copy))
-                .stream());
+  /// The snapshots of the same volume that both systems have, as far as their tags say.
+  private static Stream<CopyPair> pairs(
+      Volume snapshot, String pool, Inventory here, Inventory there) {
+    return Stream.concat(
+            CopyPair.allOf(originOf(snapshot), pool, here, there),
+            moved(snapshot, pool, here, there))
+        .filter(pair -> !pair.isDiverged() && pair.canBeBaseOf(snapshot));
   }
 
   /// What both sides keep of the moment at which the volume moved away from that pool.
-  private static Stream<Base> moved(Volume snapshot, String pool, Inventory here, Inventory there) {
+  private static Stream<CopyPair> moved(
+      Volume snapshot, String pool, Inventory here, Inventory there) {
     return here.snapshotsOf(originOf(snapshot)).stream()
         .flatMap(first ->
             OwnTags.sameAsIn(first.tags())
                 .flatMap(there::volume)
                 .filter(last -> last.isSnapshot() && last.readOnly() && last.pool().equals(pool))
                 .filter(last -> !OwnTags.isInTrash(last.tags()))
-                .map(last -> new Base(first, last))
+                .map(last -> new CopyPair(first, last))
                 .stream());
   }
 
-  /// The common snapshot closest in time. Larger ones are skipped: the volume may have shrunk, and
-  /// the copy would stay too large.
-  private static Optional<Base> base(Volume snapshot, Stream<Base> common) {
+  /// The common snapshot closest in time.
+  private static Optional<CopyPair> closest(Volume snapshot, Stream<CopyPair> common) {
     var takenAt = takenAt(snapshot);
-    return common
-        .filter(base ->
-            base.snapshot().readOnly()
-                && base.snapshot().pool().equals(snapshot.pool())
-                && base.snapshot().sizeBytes() <= snapshot.sizeBytes())
-        .min(
-            Comparator.comparing(
-                base -> Duration.between(takenAt(base.snapshot()), takenAt).abs()));
+    return common.min(
+        Comparator.comparing(base -> Duration.between(takenAt(base.snapshot()), takenAt).abs()));
   }
 
   /// When a snapshot was taken; of a copy, when its original was.
@@ -220,42 +218,150 @@ public final class SnapshotCopier {
     return OwnTags.createdIn(snapshot.tags()).orElse(createdAt == null ? Instant.EPOCH : createdAt);
   }
 
-  /// Copies a snapshot, or as much of it as is not there yet.
+  /// Copies a snapshot, or as much of it as is not there yet. On return, the whole copy equals the
+  /// snapshot.
   ///
   /// @throws StorageFailure.OutOfSpace before starting, if it would not fit. Space that others use
   ///   meanwhile is noticed before the pool is full
   /// @throws StorageFailure.Cancelled if it was stopped; the next attempt goes on from there
+  /// @throws StorageFailure.CommandFailed if the new copy differs from the snapshot; it is deleted
   public Copied copy(CopyRequest request, Progress progress) throws StorageFailure {
-    var here = source.outline();
-    var there = target.outline();
-    var proposal = propose(request.snapshot(), request.pool(), here, there);
-    if (proposal.there().isPresent()) {
-      hold(proposal.snapshot(), request.holder());
-      releaseOlderHolds(request, here);
-      var copy = proposal.there().get();
-      return new Copied(copy.uuid(), copy.name(), 0, Optional.empty(), true);
+    var operation = new Operation(request, progress);
+    while (true) {
+      var copied = operation.attempt();
+      if (copied.isPresent()) {
+        return copied.get();
+      }
     }
-    removeUnresumable(request, proposal, here, there);
-    var room = room(there, request.pool());
-    if (proposal.begun().isEmpty()) {
+  }
+
+  /// One call of [#copy]. An attempt that finds a modified copy excludes it from the next attempt.
+  private final class Operation {
+    private final Progress progress;
+    private final CopyVerifier verifier;
+    private final Set<String> warnings = new LinkedHashSet<>();
+    private CopyRequest request;
+    private long transferredBytes;
+
+    Operation(CopyRequest request, Progress progress) {
+      this.request = request;
+      this.progress = progress;
+      this.verifier = new CopyVerifier(source, target, progress);
+    }
+
+    /// Returns empty if another attempt is needed.
+    Optional<Copied> attempt() throws StorageFailure {
+      var here = source.outline();
+      var there = target.outline();
+      var proposal = propose(request.snapshot(), request.pool(), here, there);
+      var copied =
+          proposal.there().isPresent()
+              ? verifyExisting(new CopyPair(proposal.snapshot(), proposal.there().get()))
+              : create(proposal, here, there);
+      if (copied.isPresent()) {
+        releaseOlderHolds(request, here);
+      }
+      return copied;
+    }
+
+    private Optional<Copied> verifyExisting(CopyPair pair) throws StorageFailure {
+      if (!verifier.stillMatches(pair)) {
+        if (isCopyOf(pair.copy(), request.snapshot())) {
+          reject(target, pair);
+        } else {
+          reject(source, new CopyPair(pair.copy(), pair.snapshot())); // a copy on its way back
+        }
+        return Optional.empty();
+      }
+      hold(pair.snapshot(), request.holder());
+      return Optional.of(result(pair.copy(), Optional.empty(), true));
+    }
+
+    private Optional<Copied> create(CopyProposal proposal, Inventory here, Inventory there)
+        throws StorageFailure {
+      var snapshot = proposal.snapshot();
+      closest(snapshot, pairs(snapshot, request.pool(), here, there))
+          .filter(pair -> !pair.isReadOnly())
+          .ifPresent(pair ->
+              warnings.add(
+                  "%s or its copy %s was made writable and is not used as the base"
+                      .formatted(pair.snapshot().name(), pair.copy().name())));
+      removeUnresumable(request, proposal, here, there);
+      var room = room(there, request.pool());
+      var copy = beginOrResume(proposal, room);
+      // Not earlier: a refused copy would leave the hold.
+      hold(snapshot, request.holder());
+      // After cloning, or a write to the base between the check and the clone would go unnoticed.
+      if (proposal.base().isPresent() && !verifier.stillMatches(proposal.base().get())) {
+        applier.complete(target, new Change.Purge(copy));
+        reject(target, proposal.base().get());
+        return Optional.empty();
+      }
+
+      if (proposal.begun().filter(Volume::readOnly).isEmpty()) {
+        makeLargeEnough(copy, proposal);
+        transferredBytes +=
+            new Transfer(source, snapshot.uuid(), target, copy, room, progress)
+                .transfer(proposal.delta(), proposal.begun().isPresent());
+        applier.complete(target, new Change.SealCopy(copy));
+      }
+      return verifyAndComplete(proposal, copy);
+    }
+
+    private String beginOrResume(CopyProposal proposal, TargetSpace room) throws StorageFailure {
+      var sectors = SectorSizes.of(source, proposal.snapshot(), target, request.pool());
+      warnings.addAll(sectors.warnings());
+      if (proposal.begun().isPresent()) {
+        var begun = proposal.begun().get();
+        request = Records.with(request, "name", begun.name()); // also if it must start over
+        return begun.uuid();
+      }
       room.check(proposal.delta().written());
+      return begin(beginning(request, proposal, sectors.addTo(request.tags())));
     }
-    var copy =
-        proposal.begun().isPresent() ? proposal.begun().get().uuid() : begin(request, proposal);
-    // Not earlier: a refused copy would leave the hold.
-    hold(proposal.snapshot(), request.holder());
-    makeLargeEnough(copy, proposal);
-    long carried =
-        new Transfer(source, request.snapshot(), target, copy, room, progress)
-            .transfer(proposal.delta(), proposal.begun().isPresent());
-    applier.complete(target, new Change.CompleteCopy(copy));
-    releaseOlderHolds(request, here);
-    return new Copied(
-        copy,
-        proposal.begun().map(Volume::name).orElse(request.name()),
-        carried,
-        proposal.base().map(base -> base.snapshot().name()),
-        false);
+
+    private Optional<Copied> verifyAndComplete(CopyProposal proposal, String uuid)
+        throws StorageFailure {
+      var copy = target.outline().volume(uuid).orElseThrow(() -> gone(target, uuid));
+      var pair = new CopyPair(proposal.snapshot(), copy);
+      var fingerprint = verifier.fingerprint(pair).map(OwnTags::fingerprint);
+      if (verifier.matches(pair, proposal.base())) {
+        applier.complete(target, new Change.CompleteCopy(uuid));
+        if (fingerprint.isPresent()) {
+          applier.complete(
+              target,
+              new Change.SetTags(uuid, new TreeSet<>(Set.of(fingerprint.get())), new TreeSet<>()));
+        }
+        return Optional.of(result(copy, proposal.base(), false));
+      }
+      applier.complete(target, new Change.Purge(uuid));
+      if (proposal.begun().isEmpty()) {
+        throw new CommandFailed(
+            "the new copy %s on %s differed from its source and was deleted; check that nothing else writes to it, and check the disks and the network, then copy again"
+                .formatted(copy.name(), target.name()));
+      }
+      warnings.add(
+          "the incomplete copy %s had been modified, so the copy started over"
+              .formatted(copy.name()));
+      return Optional.empty();
+    }
+
+    private void reject(StorageSystem systemOfCopy, CopyPair pair) throws StorageFailure {
+      applier.complete(systemOfCopy, pair.markDiverged(true));
+      warnings.add(
+          "%s or its copy %s was modified, so that copy is marked as diverged and was not used"
+              .formatted(pair.snapshot().name(), pair.copy().name()));
+    }
+
+    private Copied result(Volume copy, Optional<CopyPair> base, boolean unchanged) {
+      return new Copied(
+          copy.uuid(),
+          copy.name(),
+          transferredBytes,
+          base.map(pair -> pair.snapshot().name()),
+          unchanged,
+          List.copyOf(warnings));
+    }
   }
 
   /// Removes incomplete copies of the volume that cannot be resumed because their source or base is
@@ -264,12 +370,9 @@ public final class SnapshotCopier {
       CopyRequest request, CopyProposal proposal, Inventory here, Inventory there)
       throws StorageFailure {
     var kept = proposal.begun().map(Volume::uuid);
-    for (var copy : there.volumes()) {
+    for (var copy : incompleteCopies(proposal.snapshot(), request.pool(), there)) {
       boolean isUnresumable =
-          copy.pool().equals(request.pool())
-              && OwnTags.isArriving(copy.tags())
-              && isOfSameVolume(copy, proposal.snapshot())
-              && !kept.equals(Optional.of(copy.uuid()))
+          !kept.equals(Optional.of(copy.uuid()))
               && (isCopyOf(copy, request.snapshot())
                   || OwnTags.copiedIn(copy.tags()).flatMap(here::volume).isEmpty());
       if (isUnresumable) {
@@ -286,15 +389,15 @@ public final class SnapshotCopier {
             new NotFound("%s has no pool %s any more; look again".formatted(there.system(), pool)));
   }
 
-  private String begin(CopyRequest request, CopyProposal proposal) throws StorageFailure {
-    var base = proposal.base().map(common -> common.copy().uuid());
-    return applier.complete(target, beginning(request, proposal)).volumes().stream()
-        .filter(made -> !base.equals(Optional.of(made)))
+  private String begin(Change.BeginCopy change) throws StorageFailure {
+    return applier.complete(target, change).volumes().stream()
+        .filter(made -> !made.equals(change.base()))
         .findFirst()
-        .orElseThrow(() -> gone(target, request.name()));
+        .orElseThrow(() -> gone(target, change.name()));
   }
 
-  private static Change.BeginCopy beginning(CopyRequest request, CopyProposal proposal) {
+  private static Change.BeginCopy beginning(
+      CopyRequest request, CopyProposal proposal, SortedSet<String> tags) {
     var snapshot = proposal.snapshot();
     return new Change.BeginCopy(
         request.pool(),
@@ -304,7 +407,7 @@ public final class SnapshotCopier {
         snapshot.uuid(),
         originOf(snapshot),
         takenAt(snapshot),
-        request.tags());
+        tags);
   }
 
   /// What begins as an earlier copy is as large as that.
@@ -312,7 +415,7 @@ public final class SnapshotCopier {
     long now =
         proposal
             .begun()
-            .or(() -> proposal.base().map(Base::copy))
+            .or(() -> proposal.base().map(CopyPair::copy))
             .map(Volume::sizeBytes)
             .orElse(Long.MAX_VALUE);
     long wanted = proposal.snapshot().sizeBytes();

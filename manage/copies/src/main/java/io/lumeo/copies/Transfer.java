@@ -3,10 +3,8 @@ package io.lumeo.copies;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.Progress;
-import io.lumeo.storage.RunDigest;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
-import io.lumeo.storage.StorageFailure.CommandFailed;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.VolumeParts;
 import io.lumeo.storage.Words;
@@ -18,8 +16,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/// Transfers a delta to a copy in batches. Each batch is verified by a checksum computed on each
-/// side; after an interruption the same checksums show which batches have arrived.
+/// Transfers a delta to a copy in batches. After an interruption, checksums show which batches have
+/// arrived. [CopyVerifier] checks the result.
 ///
 /// @param snapshot the uuid of what is read from `source`
 /// @param copy the uuid of what is written to on `target`
@@ -70,7 +68,7 @@ record Transfer(
   /// While one piece is written, the next one is read.
   private void transfer(VolumeParts from, VolumeParts to, long before, long total)
       throws StorageFailure {
-    var digest = new RunDigest();
+
     try (var reader = Executors.newSingleThreadExecutor(Thread.ofVirtual().factory())) {
       var next = reader.submit(() -> read(from, 0));
       for (long at = 0; at < from.sizeBytes(); ) {
@@ -86,15 +84,10 @@ record Transfer(
         if (behind < from.sizeBytes()) {
           next = reader.submit(() -> read(from, behind));
         }
-        digest.add(piece);
+
         to.write(at, piece);
         at = behind;
       }
-    }
-    if (!Arrays.equals(digest.end(), to.digest())) {
-      throw new CommandFailed(
-          "what has arrived on %s is not what was read on %s; look at the disks and the network between them, then copy again"
-              .formatted(target.name(), source.name()));
     }
   }
 
@@ -102,9 +95,9 @@ record Transfer(
     return from.read(at, (int) Math.min(VolumeParts.MOST_BYTES, from.sizeBytes() - at));
   }
 
-  private static ByteBuffer await(Future<ByteBuffer> piece) throws StorageFailure {
+  static <T> T await(Future<T> result) throws StorageFailure {
     try {
-      return piece.get();
+      return result.get();
     } catch (ExecutionException e) {
       if (e.getCause() instanceof StorageFailure failure) {
         throw failure;

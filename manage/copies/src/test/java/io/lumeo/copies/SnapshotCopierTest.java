@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Extent;
+import io.lumeo.storage.Outcome;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.MemorySystem;
 import io.lumeo.testing.MemorySystem.Mishap;
@@ -24,6 +27,9 @@ import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Snapshots of one system in memory are carried to another.
 class SnapshotCopierTest {
@@ -215,6 +221,124 @@ class SnapshotCopierTest {
     here.setReadOnly(tuesday.uuid(), false);
     here.overwrite(tuesday.uuid(), new Extent(0, 64 * KIB));
     assertThat(copy(snapshot("wednesday")).base()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true,true", "true,false", "false,true", "false,false"})
+  void aModifiedBaseIsReportedAndNotUsed(boolean onTarget, boolean byDiscard)
+      throws StorageFailure {
+    copy(snapshot("sunday"));
+    var monday = snapshot("monday");
+    var base = copy(monday);
+    var system = onTarget ? there : here;
+    var modified = onTarget ? base.volume() : monday.uuid();
+    var range = new Extent(512 * KIB, 64 * KIB);
+    if (byDiscard) {
+      system.discard(modified, range);
+    } else {
+      system.overwrite(modified, range);
+    }
+
+    var tuesday = snapshot("tuesday");
+    var copied = copy(tuesday);
+
+    assertThat(copied.base()).contains("sunday");
+    assertThat(copied.warnings()).singleElement().asString().contains("home-monday", "modified");
+    assertThat(here.holdsSame(tuesday.uuid(), there, copied.volume())).isTrue();
+    assertThat(there.contents().volume(base.volume()).orElseThrow().tags())
+        .contains(OwnTags.DIVERGED);
+  }
+
+  @Test
+  void aModifiedCopyIsNotReportedAsBeingThereAlready() throws StorageFailure {
+    var monday = snapshot("monday");
+    there.overwrite(copy(monday).volume(), new Extent(5 * MIB, 64 * KIB));
+
+    var again = copier.copy(Records.with(request(monday), "name", "again"), Progress.none());
+
+    assertThat(again.unchanged()).isFalse();
+    assertThat(here.holdsSame(monday.uuid(), there, again.volume())).isTrue();
+  }
+
+  @Test
+  void aWriteDuringTheTransferFailsTheCopy() throws StorageFailure {
+    var monday = snapshot("monday");
+    copier =
+        new SnapshotCopier(
+            here,
+            there,
+            (on, change) -> {
+              if (change instanceof Change.SealCopy(var copy)) {
+                there.overwrite(copy, new Extent(5 * MIB, 64 * KIB));
+              }
+              return apply(on, change);
+            });
+
+    assertThatThrownBy(() -> copy(monday)).hasMessageContaining("differed from its source");
+    assertThat(there.contents().volumes()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anIncompleteCopyThatWasWrittenToStartsOver(boolean sealed) throws StorageFailure {
+    var monday = snapshot("monday");
+    var left =
+        apply(
+                there,
+                new Change.BeginCopy(
+                    request(monday).pool(),
+                    "left",
+                    10 * GIB,
+                    null,
+                    monday.uuid(),
+                    home,
+                    now,
+                    new TreeSet<>()))
+            .volumes()
+            .getFirst();
+    there.overwrite(left, new Extent(5 * MIB, 64 * KIB));
+    if (sealed) {
+      change(there, new Change.SealCopy(left));
+    }
+
+    var copied = copy(monday);
+
+    assertThat(copied.warnings()).singleElement().asString().contains("started over");
+    assertThat(here.holdsSame(monday.uuid(), there, copied.volume())).isTrue();
+    assertThat(there.contents().volumes()).extracting(Volume::name).containsExactly("left");
+  }
+
+  @Test
+  void theFingerprintOfACopyNoticesAWriteInPlace() throws StorageFailure {
+    home = here.thinVolume("thin", "full", MIB);
+    here.overwrite(home, new Extent(0, MIB));
+    var monday = snapshot("monday");
+    var first = copy(monday).volume();
+    assertThat(OwnTags.fingerprintIn(there.contents().volume(first).orElseThrow().tags()))
+        .isPresent();
+    assertThat(copy(monday).unchanged()).isTrue();
+
+    there.overwrite(first, new Extent(0, 64 * KIB));
+
+    assertThat(copy(snapshot("tuesday")).base()).isEmpty();
+  }
+
+  @Test
+  void aFullComparisonFindsDiskDamageAndTheNextCopyAvoidsIt() throws StorageFailure {
+    copy(snapshot("sunday"));
+    var monday = snapshot("monday");
+    there.corrupt(copy(monday).volume(), 0);
+
+    var results =
+        new CopyComparer(here, there, SnapshotCopierTest::apply)
+            .compare(home, request(monday).pool(), Progress.none());
+
+    assertThat(results).extracting(CopyComparer.Result::equal).containsExactly(true, false);
+    assertThat(copy(snapshot("tuesday")).base()).contains("sunday");
+  }
+
+  private static Outcome apply(StorageSystem system, Change change) throws StorageFailure {
+    return system.apply(system.plan(change), Progress.none());
   }
 
   /// Somebody chose a name that is taken.

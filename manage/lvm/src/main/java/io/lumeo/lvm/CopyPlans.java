@@ -1,7 +1,6 @@
 package io.lumeo.lvm;
 
 import io.lumeo.storage.Change.BeginCopy;
-import io.lumeo.storage.Change.CompleteCopy;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
@@ -57,7 +56,6 @@ record CopyPlans(PlanContext context, PlanBuilder builder) {
     Guards.settled(base);
     var copied = OwnTags.copiedIn(base.tags());
     if ((copied.isEmpty() && !(base.isThinSnapshot() && base.readOnly()))
-        || OwnTags.isArriving(base.tags())
         || !base.poolUuid().equals(change.pool())) {
       throw new Refused(
           "%s is no whole copy of a snapshot in that pool, so nothing can be built on it"
@@ -86,9 +84,9 @@ record CopyPlans(PlanContext context, PlanBuilder builder) {
     return tags;
   }
 
-  /// The tag is removed last: it marks the copy as incomplete.
-  Draft<Step> complete(CompleteCopy change) throws StorageFailure {
-    var volume = context.volume(change.volume());
+  /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
+  Draft<Step> seal(String uuid, boolean complete) throws StorageFailure {
+    var volume = context.volume(uuid);
     var name = volume.fullName();
     Guards.visible(volume);
     Guards.settled(volume);
@@ -110,11 +108,11 @@ record CopyPlans(PlanContext context, PlanBuilder builder) {
                   new Condition.ReadOnly(volume.uuid(), name))
               .undoneBy(LvmCommand.of("lvchange", "--permission", "rw", name)));
     }
-    var arriving = new TreeSet<>(volume.tags());
-    arriving.removeIf(tag -> !OwnTags.isArriving(List.of(tag)));
-    return builder
-        .step(VolumePlans.tagging(volume, volume.name(), new TreeSet<>(), arriving))
-        .expect("%s is a snapshot, and nobody writes to it", name)
-        .build();
+    if (complete) {
+      var arriving = new TreeSet<>(volume.tags());
+      arriving.removeIf(tag -> !OwnTags.isArriving(List.of(tag)));
+      builder.step(VolumePlans.tagging(volume, volume.name(), new TreeSet<>(), arriving));
+    }
+    return builder.expect("%s is a snapshot, and nobody writes to it", name).build();
   }
 }

@@ -11,6 +11,7 @@ import io.lumeo.storage.DeferredInterrupt;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.Extent;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Inventory;
@@ -30,6 +31,7 @@ import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
+import io.lumeo.storage.Units;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.VolumeParts;
 import io.lumeo.storage.Words;
@@ -203,6 +205,29 @@ public final class LvmSystem implements StorageSystem {
   public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
     return new ThinDelta(host, metadataSnapshots, openParts)
         .between(context(snapshot, newId()), snapshot, base);
+  }
+
+  /// LVM requires the devices of a group to have one sector size, unless it is told otherwise.
+  @Override
+  public int sectorBytes(String pool) throws StorageFailure {
+    var state = stateCache.recent().orElse(null);
+    var group =
+        Planner.group(state == null ? reader.readOutline() : state, pool)
+            .orElseThrow(() -> PlanContext.noVolume(pool));
+    int largest = Units.SECTOR_BYTES;
+    for (var device : group.devices()) {
+      if (!device.missing()) {
+        var bytes = host.expectSuccess(Command.of("blockdev", "--getss", device.path()));
+        largest = Math.max(largest, Integer.parseInt(bytes.strip()));
+      }
+    }
+    return largest;
+  }
+
+  @Override
+  public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+    return new ThinDelta(host, metadataSnapshots, openParts)
+        .inherited(context(snapshot, newId()), snapshot);
   }
 
   @Override
@@ -578,6 +603,11 @@ public final class LvmSystem implements StorageSystem {
     for (var draft : leftClones(state)) {
       if (draft.plan().change().equals(new Change.Purge(clone))) {
         inspection(draft.plan().id()).removeLeftover();
+        var context = planner.context(state, PlanInputs.NONE, clone, newId());
+        var left = context.volume(clone);
+        if (left.open().isYes()) {
+          LoopDevices.detachAll(host, context.device(left.name()));
+        }
         return execute(new Change.Purge(clone), progress);
       }
     }
@@ -618,6 +648,7 @@ public final class LvmSystem implements StorageSystem {
     Guards.visible(snapshot);
     Guards.isNotAPool(snapshot);
     Guards.snapshotIsValid(snapshot);
+    IncompleteCopies.check(snapshot.fullName(), snapshot.tags());
     if (snapshot.isThin()) {
       var clone = makeClone(context, snapshot, progress);
       try {
@@ -670,9 +701,18 @@ public final class LvmSystem implements StorageSystem {
     boolean isClone = snapshot.isThin();
     var device =
         context.device(isClone ? InspectionPlans.cloneName(context.id()) : snapshot.name());
-    return inspection(context.id().text())
-        .inspect(
-            device, () -> EncryptionPlans.keyFileOf(context, snapshot), isClone, request, progress);
+    var inspection = inspection(context.id().text());
+    DeviceInspection.KeyFile key = () -> EncryptionPlans.keyFileOf(context, snapshot);
+    var sectorBytes = OwnTags.sectorSizeIn(snapshot.tags());
+    if (!isClone || sectorBytes.isEmpty()) {
+      return inspection.inspect(device, key, isClone, request, progress);
+    }
+    try {
+      var loop = host.expectSuccess(LoopDevices.attach(device, sectorBytes.get())).strip();
+      return inspection.inspect(loop, key, true, request, progress);
+    } finally {
+      LoopDevices.detachAll(host, device);
+    }
   }
 
   private DeviceInspection inspection(String id) {

@@ -2,6 +2,7 @@ package io.lumeo.lvm;
 
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Draft;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Unsupported;
@@ -28,6 +29,10 @@ record Planner(String system, DriverRules rules) {
     var pools = new PoolPlans(context, builder);
     var groups = new GroupPlans(context, builder);
     var trash = new TrashPlans(context, builder);
+    for (var uuid : IncompleteCopies.usedBy(change)) {
+      var used = host.report().volume(uuid).orElseThrow(() -> PlanContext.noVolume(uuid));
+      IncompleteCopies.check(used.fullName(), used.tags());
+    }
     VolumeOption.checkNone(change);
     return switch (change) {
       case Change.CreateSnapshot c -> snapshots.create(c);
@@ -41,7 +46,8 @@ record Planner(String system, DriverRules rules) {
               "LVM takes no file as an external origin; make the volume and copy the file into it");
       case Change.CreateVolume c -> volumes.create(c);
       case Change.BeginCopy c -> copies.begin(c);
-      case Change.CompleteCopy c -> copies.complete(c);
+      case Change.SealCopy c -> copies.seal(c.volume(), false);
+      case Change.CompleteCopy c -> copies.seal(c.volume(), true);
       case Change.Activate c -> volumes.activate(c);
       case Change.Unlock c -> encryption.unlock(c);
       case Change.Lock c -> encryption.lock(c);
@@ -124,6 +130,7 @@ record Planner(String system, DriverRules rules) {
       case Change.RollBack c -> c.volume();
       case Change.CreateVolume c -> c.pool();
       case Change.BeginCopy c -> c.pool();
+      case Change.SealCopy c -> c.volume();
       case Change.CompleteCopy c -> c.volume();
       case Change.Activate c -> c.volume();
       case Change.Unlock c -> c.volume();

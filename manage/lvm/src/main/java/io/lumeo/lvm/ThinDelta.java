@@ -3,6 +3,7 @@ package io.lumeo.lvm;
 import io.lumeo.commands.Command;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import java.util.List;
 import java.util.Objects;
@@ -45,6 +46,34 @@ record ThinDelta(HostCommands host, MetadataSnapshots metadataSnapshots, OpenPar
     return new Delta(
         Extent.tidy(delta.written(), first.sizeBytes()),
         Extent.tidy(delta.emptied(), first.sizeBytes()));
+  }
+
+  /// The ranges that a thin snapshot still maps as it did when it was created. None if the pool
+  /// cannot reserve a metadata snapshot.
+  List<Extent> inherited(PlanContext context, String snapshot) throws StorageFailure {
+    var volume = context.volume(snapshot);
+    Guards.canBeCopied(context, volume);
+    var pool = context.volume(volume.poolUuid());
+    // A device that has replaced the original in a rollback inherited its modifications too.
+    boolean isReplacement = volume.tags().contains(OwnTags.identity(snapshot));
+    if (isReplacement || context.host().isReadOnly(pool) || MetadataSnapshots.isTooFull(pool)) {
+      return List.of();
+    }
+    var parser = new ThinDumpParser();
+    metadataSnapshots.during(
+        context.host(),
+        pool,
+        metadata ->
+            host.expectSuccess(
+                Command.of(
+                        "thin_dump",
+                        "--metadata-snap",
+                        "--dev-id",
+                        Long.toString(id(volume)),
+                        metadata)
+                    .within(Step.LONG)
+                    .to(parser)));
+    return Extent.tidy(parser.inherited(), volume.sizeBytes());
   }
 
   /// The number by which the pool knows a thin volume.

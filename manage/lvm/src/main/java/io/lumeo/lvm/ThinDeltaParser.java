@@ -4,8 +4,6 @@ import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Units;
-import java.nio.ByteBuffer;
-import java.nio.channels.WritableByteChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -13,7 +11,7 @@ import java.util.regex.Pattern;
 /// Streaming parser for `thin_delta` output, which can have millions of runs for a fragmented
 /// volume. Versions 0.9 and 1.x share the format: runs of blocks that are the same, different, or
 /// in one device only.
-final class ThinDeltaParser implements WritableByteChannel {
+final class ThinDeltaParser extends XmlTagChannel {
   /// Maximum number of extents. Beyond it the closest are merged, so the gaps are transferred too:
   /// slower, but correct.
   static final int MOST_PARTS = 1 << 18;
@@ -23,10 +21,9 @@ final class ThinDeltaParser implements WritableByteChannel {
   private static final Pattern RUN =
       Pattern.compile(
           "<(same|different|left_only|right_only)\\b(?=[^>]*\\bbegin=\"(\\d{1,15})\")(?=[^>]*\\blength=\"(\\d{1,15})\")");
-  private static final int LONGEST_TAG = 4096;
 
   private final long commonBytes;
-  private final StringBuilder tag = new StringBuilder();
+
   private final List<Extent> emptied = new ArrayList<>();
   private List<Extent> written = new ArrayList<>();
   private long joinedGapBytes;
@@ -48,27 +45,7 @@ final class ThinDeltaParser implements WritableByteChannel {
   }
 
   @Override
-  public int write(ByteBuffer text) {
-    int length = text.remaining();
-    while (text.hasRemaining()) {
-      take((char) text.get());
-    }
-    return length;
-  }
-
-  private void take(char next) {
-    if (next == '<') {
-      tag.setLength(0);
-    }
-    if (tag.length() < LONGEST_TAG) {
-      tag.append(next);
-    }
-    if (next == '>') {
-      read(tag.toString());
-    }
-  }
-
-  private void read(String one) {
+  void read(String one) {
     var size = BLOCK_SIZE.matcher(one);
     var run = RUN.matcher(one);
     if (size.lookingAt()) {
@@ -126,12 +103,4 @@ final class ThinDeltaParser implements WritableByteChannel {
     }
     return new Delta(List.copyOf(written), List.copyOf(emptied));
   }
-
-  @Override
-  public boolean isOpen() {
-    return true;
-  }
-
-  @Override
-  public void close() {}
 }

@@ -325,7 +325,7 @@ class CarriedPartsTest {
     assertThat(volume(second).origin()).isEqualTo("far-home");
     assertThatThrownBy(() -> begin("third", second))
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("no whole copy");
+        .hasMessageContaining("incomplete copy");
     // What is cut short for good can go at once.
     lvm.apply(lvm.plan(new Change.Purge(second)), Progress.none());
     assertThat(host.find("second")).isEmpty();

@@ -1,7 +1,6 @@
 package io.lumeo.pools;
 
 import io.lumeo.storage.Change.BeginCopy;
-import io.lumeo.storage.Change.CompleteCopy;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
@@ -48,7 +47,7 @@ record PoolCopies(PoolState state, PoolDrafting draft) {
   private PoolDrafting onBase(BeginCopy change, Volume base) throws StorageFailure {
     PoolGuards.clockGoesOn(state.pool(), 1);
     var copied = OwnTags.copiedIn(base.tags());
-    if (!base.isSnapshot() || OwnTags.isArriving(base.tags())) {
+    if (!base.isSnapshot()) {
       throw new Refused(
           "'%s' is no whole copy of a snapshot, so nothing can be built on it"
               .formatted(base.name()));
@@ -68,10 +67,10 @@ record PoolCopies(PoolState state, PoolDrafting draft) {
     return tags;
   }
 
-  /// The tag goes last: while it is there, the copy counts as incomplete. The freeze detects open
-  /// clients, and waits for one that has just left.
-  PoolDrafting complete(CompleteCopy change) throws StorageFailure {
-    var volume = PoolGuards.volume(state, change.volume());
+  /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete. The
+  /// freeze detects open clients, and waits for one that has just left.
+  PoolDrafting seal(String uuid, boolean complete) throws StorageFailure {
+    var volume = PoolGuards.volume(state, uuid);
     draft.touching(volume);
     if (!OwnTags.isArriving(volume.tags())) {
       return draft.note("'%s' is not about to become a copy", volume.name());
@@ -81,10 +80,11 @@ record PoolCopies(PoolState state, PoolDrafting draft) {
           "make a snapshot of '%s' itself".formatted(volume.name()),
           new PoolAction.Freeze(state.uuid(volume), volume.name()));
     }
-    var tags = new TreeSet<>(volume.tags());
-    tags.removeIf(tag -> OwnTags.isArriving(List.of(tag)));
-    return draft
-        .retag(volume, tags)
-        .expect("'%s' is a snapshot, and nobody writes to it", volume.name());
+    if (complete) {
+      var tags = new TreeSet<>(volume.tags());
+      tags.removeIf(tag -> OwnTags.isArriving(List.of(tag)));
+      draft.retag(volume, tags);
+    }
+    return draft.expect("'%s' is a snapshot, and nobody writes to it", volume.name());
   }
 }

@@ -86,15 +86,20 @@ public final class PoolInspections {
 
   private Inspection lookInto(String inspection, InspectionRequest request, Progress progress)
       throws StorageFailure {
+    var seen = system.outline();
+    var sized =
+        seen.volume(request.snapshot())
+            .map(snapshot -> request.withSectorSizeIn(snapshot.tags()))
+            .orElse(request);
     var clone =
-        system.outline().volumes().stream()
+        seen.volumes().stream()
             .filter(volume -> inspectionOf(volume).equals(Optional.of(inspection)))
             .findFirst()
             .orElseThrow(() ->
                 new StorageFailure.NotFound(
                     "the clone of inspection %s is gone already".formatted(inspection)));
     try {
-      return viewer.lookInto(inspection, clone, request, progress);
+      return viewer.lookInto(inspection, clone, sized, progress);
     } finally {
       remove(new Change.Purge(clone.uuid()));
     }

@@ -18,6 +18,10 @@ import java.util.List;
 /// closed. Sums are computed here: what a server has is read from there for them, which is no way
 /// as long as both are on one machine.
 public final class PoolParts implements VolumeParts {
+  /// Precedes the name of an incomplete copy in the NBD export name under which the copying process
+  /// reaches it. The plain name is refused. No volume name contains a slash.
+  public static final String INCOMPLETE_EXPORT_PREFIX = "incomplete/";
+
   private final String volume;
   private final BlockDevice device;
   private final Closeable pool;

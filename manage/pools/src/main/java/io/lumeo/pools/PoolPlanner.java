@@ -17,6 +17,7 @@ import io.lumeo.storage.Change.SetSelfExtension;
 import io.lumeo.storage.Change.SetTags;
 import io.lumeo.storage.Change.Trim;
 import io.lumeo.storage.Change.WithFileSystem;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
@@ -59,6 +60,10 @@ final class PoolPlanner {
       PoolGuards.canBeChanged(pool);
     }
     VolumeOption.checkNone(change);
+    for (var uuid : IncompleteCopies.usedBy(change)) {
+      var used = PoolGuards.volume(state, uuid);
+      IncompleteCopies.check(used.name(), used.tags());
+    }
     var trash = new PoolTrash(state, draft, id);
     return switch (change) {
       case CreateVolume c -> createVolume(c);
@@ -86,7 +91,8 @@ final class PoolPlanner {
       case SetPoolOptions c -> setOptions(c);
       case Change.SendPoolMessage c -> sendMessage(c);
       case Change.BeginCopy c -> new PoolCopies(state, draft).begin(c);
-      case Change.CompleteCopy c -> new PoolCopies(state, draft).complete(c);
+      case Change.SealCopy c -> new PoolCopies(state, draft).seal(c.volume(), false);
+      case Change.CompleteCopy c -> new PoolCopies(state, draft).seal(c.volume(), true);
       case Change.CreateThinPool _ ->
           throw new Unsupported(
               "a Lumeo pool holds volumes and no other pools; make a pool of its own with 'lumeo pool create'");

@@ -52,6 +52,9 @@ import org.jspecify.annotations.Nullable;
 /// the state folder. Safe for use by several threads. Changes that could lose data run one at a
 /// time, those of other processes with the same state folder included.
 public final class PoolSystem implements StorageSystem {
+  /// Bounds the size of a server's response. Further ranges are verified instead of skipped.
+  private static final int MAX_UNMODIFIED_EXTENTS = 1 << 18;
+
   private final String name;
   private final PlanJournal<PoolStep> journal;
   private final List<String> options;
@@ -223,6 +226,21 @@ public final class PoolSystem implements StorageSystem {
       } catch (IOException e) {
         throw PoolFailures.of("tell what '%s' holds".formatted(newer), e);
       }
+    });
+  }
+
+  @Override
+  public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+    return with(pool -> {
+      var found = new ArrayList<Extent>();
+      pool.volumes()
+          .inherited(
+              PoolGuards.volume(look(pool), snapshot).name(),
+              (offset, lengthBytes, _) -> {
+                found.add(new Extent(offset, lengthBytes));
+                return found.size() < MAX_UNMODIFIED_EXTENTS;
+              });
+      return found;
     });
   }
 

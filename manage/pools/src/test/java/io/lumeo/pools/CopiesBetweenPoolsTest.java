@@ -269,7 +269,7 @@ class CopiesBetweenPoolsTest {
                 new Change.BeginCopy(
                     there.pool(), "d", MIB, uuid, "next", "volume", there.now, new TreeSet<>())))
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("no whole copy");
+        .hasMessageContaining("incomplete copy");
     try (var parts = there.system.open(uuid, all, true)) {
       parts.write(0, ByteBuffer.wrap(new byte[] {1}));
       // The agent looks at the pool meanwhile, which lies in files that only one can open.

@@ -139,7 +139,7 @@ public sealed interface Change {
   }
 
   /// A volume for a copy of a snapshot from another system. It is written by [StorageSystem#open],
-  /// and no snapshot before [CompleteCopy] makes it one.
+  /// and is [incomplete][IncompleteCopies] until [CompleteCopy].
   ///
   /// @param pool the uuid of the thin pool, or of the pool of Lumeo's own, that is to hold it
   /// @param sizeBytes how large it is without a base; with one it is as large as that
@@ -159,7 +159,10 @@ public sealed interface Change {
       SortedSet<String> tags)
       implements Change {}
 
-  /// Marks a copy as complete and makes it read-only.
+  /// Makes an incomplete copy read-only, so that it cannot change while it is verified.
+  record SealCopy(String volume) implements Change {}
+
+  /// Marks a copy as complete. Seals it first, if [SealCopy] has not.
   record CompleteCopy(String volume) implements Change {}
 
   /// A thin pool in a volume group.

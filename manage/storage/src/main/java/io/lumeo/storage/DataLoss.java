@@ -46,6 +46,7 @@ public final class DataLoss {
               Change.CreateClone _,
               Change.CreateVolume _,
               Change.BeginCopy _,
+              Change.SealCopy _,
               Change.CompleteCopy _,
               Change.CreateThinPool _,
               Change.ExtendVolume _,

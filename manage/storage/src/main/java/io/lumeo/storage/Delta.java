@@ -18,13 +18,19 @@ public record Delta(List<Extent> written, List<Extent> emptied) {
   ///
   /// @param volumeBytes the size of the newer snapshot
   public Delta inWholeSectors(long volumeBytes) {
+    return alignedTo(Units.SECTOR_BYTES, volumeBytes);
+  }
+
+  /// As [#inWholeSectors], for sectors of the given size.
+  public Delta alignedTo(int sectorBytes, long volumeBytes) {
     var wider = new ArrayList<Extent>();
     var narrower = new ArrayList<Extent>();
-    written.forEach(extent -> add(wider, down(extent.offset()), up(extent.end())));
+    written.forEach(
+        extent -> add(wider, down(extent.offset(), sectorBytes), up(extent.end(), sectorBytes)));
     for (var extent : emptied) {
-      add(wider, down(extent.offset()), up(extent.offset()));
-      add(narrower, up(extent.offset()), down(extent.end()));
-      add(wider, down(extent.end()), up(extent.end()));
+      add(wider, down(extent.offset(), sectorBytes), up(extent.offset(), sectorBytes));
+      add(narrower, up(extent.offset(), sectorBytes), down(extent.end(), sectorBytes));
+      add(wider, down(extent.end(), sectorBytes), up(extent.end(), sectorBytes));
     }
     wider.sort(Comparator.comparingLong(Extent::offset));
     var apart = new ArrayList<Extent>();
@@ -43,12 +49,12 @@ public record Delta(List<Extent> written, List<Extent> emptied) {
     }
   }
 
-  private static long down(long offset) {
-    return offset - offset % Units.SECTOR_BYTES;
+  private static long down(long offset, int sectorBytes) {
+    return offset - offset % sectorBytes;
   }
 
-  private static long up(long offset) {
-    return down(offset + Units.SECTOR_BYTES - 1);
+  private static long up(long offset, int sectorBytes) {
+    return down(offset + sectorBytes - 1, sectorBytes);
   }
 
   /// The bytes to transfer.

@@ -56,4 +56,37 @@ public record Extent(long offset, long lengthBytes) {
     }
     return tidy;
   }
+
+  /// The ranges of `all` that are not in `others`. Both are in ascending order.
+  public static List<Extent> subtract(List<Extent> all, List<Extent> others) {
+    var rest = new ArrayList<Extent>();
+    int next = 0;
+    for (var extent : all) {
+      long at = extent.offset();
+      while (at < extent.end()) {
+        while (next < others.size() && others.get(next).end() <= at) {
+          next++;
+        }
+        long until =
+            next < others.size() ? Math.min(extent.end(), others.get(next).offset()) : extent.end();
+        if (until > at) {
+          rest.add(new Extent(at, until - at));
+        }
+        at = until == extent.end() ? until : others.get(next).end();
+      }
+    }
+    return rest;
+  }
+
+  /// The ranges that are in both lists, which are in ascending order.
+  public static List<Extent> intersect(List<Extent> first, List<Extent> second) {
+    return subtract(first, subtract(first, second));
+  }
+
+  /// The ranges that are in either list. Each is in ascending order and free of overlaps.
+  public static List<Extent> union(List<Extent> first, List<Extent> second) {
+    var all = new ArrayList<>(first);
+    all.addAll(subtract(second, first));
+    return tidy(all, Long.MAX_VALUE);
+  }
 }

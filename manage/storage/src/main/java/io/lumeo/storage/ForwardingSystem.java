@@ -107,6 +107,16 @@ public abstract class ForwardingSystem implements StorageSystem {
   }
 
   @Override
+  public int sectorBytes(String pool) throws StorageFailure {
+    return forward(to -> to.sectorBytes(pool));
+  }
+
+  @Override
+  public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+    return forward(to -> to.unmodifiedExtents(snapshot));
+  }
+
+  @Override
   public VolumeParts open(String volume, List<Extent> parts, boolean writable)
       throws StorageFailure {
     return forward(to -> to.open(volume, parts, writable));

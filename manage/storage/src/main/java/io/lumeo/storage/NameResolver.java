@@ -99,15 +99,16 @@ public final class NameResolver {
     return systemName;
   }
 
-  /// A volume that is not a snapshot.
+  /// A volume that is not a snapshot. An incomplete copy is found both as a volume and as a
+  /// snapshot.
   public Volume volume(String name) throws StorageFailure {
-    return find("volume", name, volume -> !volume.isSnapshot());
+    return find("volume", name, volume -> !volume.isSnapshot() || volume.isIncompleteCopy());
   }
 
   public Volume snapshot(String name) throws StorageFailure {
     return selector != null && name.contains("@")
         ? selector.get().select(name)
-        : find("snapshot", name, Volume::isSnapshot);
+        : find("snapshot", name, volume -> volume.isSnapshot() || volume.isIncompleteCopy());
   }
 
   public Volume volumeOrSnapshot(String name) throws StorageFailure {
@@ -168,7 +169,7 @@ public final class NameResolver {
   /// The copies here, outside the trash, of snapshots of volumes that have this name elsewhere.
   public List<Volume> copiesOf(String name) {
     return inventory.volumes().stream()
-        .filter(copy -> copy.isSnapshot() && !isTrashed(copy))
+        .filter(copy -> (copy.isSnapshot() || copy.isIncompleteCopy()) && !isTrashed(copy))
         .filter(copy ->
             OwnTags.copiedFromIn(copy.tags())
                 .filter(from -> from.endsWith("/" + name) || from.endsWith(":" + name))

@@ -32,6 +32,12 @@ public final class OwnTags {
   /// The metadata that a repaired pool had before.
   public static final String REPAIRED = "lumeo.repaired";
 
+  /// A copy that was found to differ from its source snapshot. It no longer counts as a copy, and
+  /// no policy deletes it: the source may be the one that changed.
+  public static final String DIVERGED = "lumeo.diverged";
+
+  private static final String FINGERPRINT = "lumeo.fingerprint=";
+  private static final String SECTOR_SIZE = "lumeo.sector-size=";
   private static final String ARRIVING = "lumeo.arriving=";
   private static final String NOTHING = "nothing";
   private static final String COPY = "lumeo.copy=";
@@ -193,6 +199,28 @@ public final class OwnTags {
   /// The sum in the tag of [#content].
   public static Optional<String> contentIn(Collection<String> tags) {
     return valueOf(CONTENT, tags);
+  }
+
+  /// The tag of a copy whose content was written for another sector size than its pool has.
+  public static String sectorSize(int bytes) {
+    return SECTOR_SIZE + bytes;
+  }
+
+  /// The size in the tag of [#sectorSize], in bytes.
+  public static Optional<Integer> sectorSizeIn(Collection<String> tags) {
+    return valueOf(SECTOR_SIZE, tags)
+        .filter(bytes -> bytes.matches("[0-9]{3,5}"))
+        .map(Integer::valueOf);
+  }
+
+  /// The tag with a checksum of those blocks of a copy that could be overwritten in place.
+  public static String fingerprint(String checksum) {
+    return FINGERPRINT + checksum;
+  }
+
+  /// The checksum in the tag of [#fingerprint].
+  public static Optional<String> fingerprintIn(Collection<String> tags) {
+    return valueOf(FINGERPRINT, tags);
   }
 
   /// Whether a policy makes or made it.

@@ -103,6 +103,7 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
         && snapshot.health().state() != Health.State.INVALID
         && !NameResolver.isTrashed(snapshot)
         && !OwnTags.isArriving(snapshot.tags())
+        && !snapshot.tags().contains(OwnTags.DIVERGED)
         && !snapshot.tags().contains(OwnTags.VERIFY);
   }
 

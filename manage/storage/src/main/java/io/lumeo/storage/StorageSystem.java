@@ -131,6 +131,24 @@ public interface StorageSystem {
         all.emptied().stream().filter(page::contains).toList());
   }
 
+  /// The ranges of a snapshot that provably have been neither written nor discarded since it was
+  /// created, by any program. A read-only flag that an administrator can clear and set again is no
+  /// proof. Incremental copies verify all other ranges of their base, so a driver may always omit
+  /// ranges.
+  ///
+  /// @param snapshot its uuid
+  /// @return disjoint ranges in ascending order
+  default List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+    return List.of();
+  }
+
+  /// The logical sector size of a pool's volumes, in bytes.
+  ///
+  /// @param pool its uuid
+  default int sectorBytes(String pool) throws StorageFailure {
+    return Units.SECTOR_BYTES;
+  }
+
   /// Opens parts of a volume to carry them from or to another system. Until it is closed the volume
   /// is in use.
   ///

@@ -169,6 +169,11 @@ public record Volume(
     return kind == Kind.CLASSIC_SNAPSHOT || kind == Kind.THIN_SNAPSHOT;
   }
 
+  /// See [IncompleteCopies].
+  public boolean isIncompleteCopy() {
+    return OwnTags.isArriving(tags);
+  }
+
   /// The uuid of the pool whose space it takes: mostly [#pool], in which it has its name.
   public String dataPool() {
     return Objects.requireNonNullElse(attributes.dataPool(), pool);

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// What stands in the blocks of a thin volume: one number fills each. What was never written is not
@@ -18,6 +19,9 @@ final class MemoryBlocks {
 
   private final TreeMap<Long, Long> blocks;
 
+  /// The blocks that have not changed since the volume was created.
+  private final TreeSet<Long> inherited = new TreeSet<>();
+
   MemoryBlocks() {
     this.blocks = new TreeMap<>();
   }
@@ -25,6 +29,7 @@ final class MemoryBlocks {
   MemoryBlocks(MemoryBlocks other) {
     synchronized (other) {
       this.blocks = new TreeMap<>(other.blocks);
+      inherited.addAll(blocks.keySet());
     }
   }
 
@@ -32,16 +37,19 @@ final class MemoryBlocks {
     var content = LAST.incrementAndGet();
     for (long at = part.offset(); at < part.end(); at += BLOCK_BYTES) {
       blocks.put(at / BLOCK_BYTES, content);
+      inherited.remove(at / BLOCK_BYTES);
     }
   }
 
   synchronized void empty(Extent part) {
     blocks.subMap(part.offset() / BLOCK_BYTES, part.end() / BLOCK_BYTES).clear();
+    inherited.retainAll(blocks.keySet());
   }
 
   /// Writes a block that somebody has read elsewhere.
   synchronized void write(long offset, ByteBuffer block) {
     blocks.put(offset / BLOCK_BYTES, block.getLong(block.position()));
+    inherited.remove(offset / BLOCK_BYTES);
   }
 
   synchronized ByteBuffer read(long offset) {
@@ -67,6 +75,15 @@ final class MemoryBlocks {
       }
     }
     return new Delta(tidy(written), tidy(emptied));
+  }
+
+  synchronized List<Extent> inherited() {
+    return tidy(inherited.stream().map(MemoryBlocks::extent).toList());
+  }
+
+  /// Changes a block behind the back of the mappings, as a failing disk does.
+  synchronized void corrupt(long offset) {
+    blocks.put(offset / BLOCK_BYTES, LAST.incrementAndGet());
   }
 
   private static Extent extent(long block) {

@@ -2,6 +2,7 @@ package io.lumeo.testing;
 
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
@@ -61,13 +62,18 @@ final class MemoryPlans {
     if (store.lacking.contains(needed(change))) {
       throw unsupported(change);
     }
+    for (var uuid : IncompleteCopies.usedBy(change)) {
+      var used = volume(uuid);
+      IncompleteCopies.check(used.name, used.tags);
+    }
     VolumeOption.checkNone(change);
     return switch (change) {
       case Change.CreateSnapshot c -> snapshot(c);
       case Change.CreateClone c -> copy(c);
       case Change.CreateVolume c -> create(c);
       case Change.BeginCopy c -> beginCopy(c);
-      case Change.CompleteCopy c -> completeCopy(c);
+      case Change.SealCopy c -> sealCopy(c.volume(), false);
+      case Change.CompleteCopy c -> sealCopy(c.volume(), true);
       case Change.CreateThinPool c -> throw unsupported(c);
       case Change.ExtendVolume c -> extendVolume(c);
       case Change.GrowFileSystem c -> growFileSystem(c);
@@ -319,8 +325,8 @@ final class MemoryPlans {
         });
   }
 
-  private Draft completeCopy(Change.CompleteCopy change) throws StorageFailure {
-    var copy = volume(change.volume());
+  private Draft sealCopy(String uuid, boolean complete) throws StorageFailure {
+    var copy = volume(uuid);
     if (tagged(copy, COPY) == null) {
       throw new Refused("%s is no copy".formatted(copy.name));
     }
@@ -328,9 +334,9 @@ final class MemoryPlans {
         ? Draft.nothing(copy.group)
         : Draft.of(
             copy.group,
-            "complete the copy " + copy.name,
+            (complete ? "complete the copy " : "seal the copy ") + copy.name,
             () -> {
-              copy.tags.removeIf(tag -> tag.startsWith(ARRIVING));
+              copy.tags.removeIf(tag -> complete && tag.startsWith(ARRIVING));
               copy.kind = Volume.Kind.THIN_SNAPSHOT;
               copy.readOnly = true;
             });

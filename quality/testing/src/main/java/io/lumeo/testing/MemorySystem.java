@@ -388,6 +388,22 @@ public final class MemorySystem implements StorageSystem {
     return wanted.blocks.since(base == null ? new MemoryBlocks() : known(base).blocks);
   }
 
+  @Override
+  public synchronized List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+    failToRead();
+    return known(snapshot).blocks.inherited();
+  }
+
+  /// Damages the block at a byte offset of a volume without a write.
+  public synchronized void corrupt(String volume, long offset) throws StorageFailure {
+    known(volume).blocks.corrupt(offset);
+  }
+
+  /// Discards whole blocks of a volume.
+  public synchronized void discard(String volume, Extent range) throws StorageFailure {
+    known(volume).blocks.empty(range);
+  }
+
   private MemoryStore.Content known(String uuid) throws StorageFailure.NotFound {
     var volume = store.volumes.get(uuid);
     if (volume == null) {

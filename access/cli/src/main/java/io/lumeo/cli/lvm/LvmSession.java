@@ -4,6 +4,7 @@ import io.lumeo.cli.storage.ChangeOptions;
 import io.lumeo.cli.storage.StorageSession;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
@@ -26,7 +27,10 @@ record LvmSession(StorageSession storage) {
   int onVolume(ChangeOptions options, Address address, Function<String, Change> change)
       throws StorageFailure, IOException {
     return storage.change(
-        options, address, names -> change.apply(names.volumeOrSnapshot(address.path()).uuid()));
+        options,
+        address,
+        names ->
+            change.apply(IncompleteCopies.check(names.volumeOrSnapshot(address.path())).uuid()));
   }
 
   static Pool thinPool(NameResolver names, String name) throws StorageFailure {

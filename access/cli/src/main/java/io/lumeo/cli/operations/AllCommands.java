@@ -91,6 +91,10 @@ public final class AllCommands {
             "Copies a snapshot to a folder, a machine or S3; later copies carry only the difference.",
             () -> new SnapshotCopy(session)),
         new Entry(
+            "snapshot compare",
+            "Compare copies with their source snapshots, reading all data.",
+            () -> new SnapshotCompare(session)),
+        new Entry(
             "volume copy",
             "Takes a snapshot of a volume and copies it to a folder, a machine or S3.",
             () -> new SnapshotCopy(session)),

@@ -3,6 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.LoopDevices;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
 import io.lumeo.storage.StorageFailure.CommandFailed;
@@ -13,6 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /// An NBD volume attached as a block device of a host, until closed.
 ///
@@ -41,13 +43,15 @@ final class AttachedVolume implements AutoCloseable {
   ///
   /// @param folder of its own; made here, and removed by [#close]
   /// @param address where it is served, as NBD clients write it
-  static AttachedVolume attach(HostCommands host, Path folder, String address)
+  /// @param sectorBytes the sector size of the device; null for 512
+  static AttachedVolume attach(
+      HostCommands host, Path folder, String address, @Nullable Integer sectorBytes)
       throws StorageFailure {
     host.expectSuccess(Command.of("mkdir", "-p", "-m", "700", folder.toString()));
     var volume = new AttachedVolume(host, folder, address);
     try {
       volume.thread.start();
-      volume.device = volume.awaitDevice();
+      volume.device = volume.awaitDevice(sectorBytes);
       return volume;
     } catch (StorageFailure e) {
       volume.close();
@@ -66,8 +70,8 @@ final class AttachedVolume implements AutoCloseable {
   }
 
   /// There is a device as soon as there is the file.
-  private String awaitDevice() throws StorageFailure {
-    var attach = Command.of("losetup", "--find", "--show", disk(folder));
+  private String awaitDevice(@Nullable Integer sectorBytes) throws StorageFailure {
+    var attach = LoopDevices.attach(disk(folder), sectorBytes);
     long end = System.nanoTime() + PATIENCE.toNanos();
     while (true) {
       var result = host.run(attach);

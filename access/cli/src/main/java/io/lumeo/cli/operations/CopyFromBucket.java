@@ -67,7 +67,12 @@ record CopyFromBucket(OperationsSession session, SystemOptions options, boolean 
     }
     if (dryRun) {
       download.rehearse(name);
-      return RunLine.would(host.name(), source, "fetch up to " + Words.bytes(manifest.dataBytes()));
+      return RunLine.would(
+          host.name(),
+          source,
+          "fetch up to "
+              + Words.bytes(manifest.dataBytes())
+              + CopyRun.suffix(download.sectorSizes().warnings()));
     }
     try (var progress = session.transferLine(options.output())) {
       var copied =
@@ -86,7 +91,8 @@ record CopyFromBucket(OperationsSession session, SystemOptions options, boolean 
     return copied.unchanged()
         ? "unchanged: it is here as %s already".formatted(name)
         : "here as %s: %s fetched, all sums match"
-            .formatted(name, Words.bytes(copied.carriedBytes()));
+                .formatted(name, Words.bytes(copied.carriedBytes()))
+            + CopyRun.suffix(copied.warnings());
   }
 
   private int print(List<RunLine> lines) {

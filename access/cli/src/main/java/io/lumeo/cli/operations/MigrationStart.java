@@ -58,6 +58,7 @@ record MigrationStart(Migrations migrations) {
     var random = migrations.session().environment().random();
     var wanted = target(destination, name, configuration);
     var proposal = migrator.propose(names, address.path(), wanted, schedule, random);
+    proposal.warnings().forEach(this::say);
     if (isDry) {
       return migrations.printer().would(what);
     }

@@ -28,7 +28,8 @@ public record ServedVolumes(HostCommands host, Path folder) implements VolumeIns
   public Inspection inspect(
       String inspection, String address, InspectionRequest request, Progress progress)
       throws StorageFailure {
-    try (var volume = AttachedVolume.attach(host, deviceFolder(inspection), address)) {
+    try (var volume =
+        AttachedVolume.attach(host, deviceFolder(inspection), address, request.sectorBytes())) {
       return look(inspection).inspect(volume.device(), true, request, progress);
     }
   }

@@ -6,8 +6,10 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.Address;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -100,6 +102,13 @@ abstract class SnapshotCommand implements Callable<Integer> {
     var names = located.names(host.system().inventory());
     var path = address.path();
     var found = orVolume ? names.volumeOrSnapshot(path) : names.snapshot(path);
+    IncompleteCopies.check(found);
+    if (found.tags().contains(OwnTags.DIVERGED)) {
+      session
+          .console()
+          .warn(
+              "%s is a copy that differs from its source snapshot".formatted(names.address(found)));
+    }
     return new Found(host, configured.configuration(), located.guards(configured), names, found);
   }
 

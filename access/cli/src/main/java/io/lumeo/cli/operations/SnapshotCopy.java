@@ -216,14 +216,15 @@ final class SnapshotCopy extends SnapshotCommand {
   private RunLine rehearse(CopyRun run, Found found, CopyTarget there, String holder)
       throws StorageFailure, IOException {
     var job = job(found, there, holder);
+    var warnings = CopyRun.planWarnings(found.host(), found.snapshot(), there);
     if (!found.snapshot().isSnapshot()) {
       var _ = found.host().system().plan(snapshotting(found));
-      return found.would("take a snapshot, and copy it to " + there.host().name());
+      return found.would("take a snapshot, and copy it to " + there.host().name() + warnings);
     }
     var proposal = run.rehearse(job);
     return proposal.there().isPresent()
         ? found.done("nothing would change: it is there already")
-        : found.would(CopyRun.words(proposal));
+        : found.would(CopyRun.words(proposal) + warnings);
   }
 
   private Found snapshot(LocalOperations place, Author author, Found volume) throws StorageFailure {

@@ -45,6 +45,9 @@ final class TransferLine implements Progress, AutoCloseable {
 
   @Override
   public void report(String what, long done, long total) {
+    if (!points.isEmpty() && done < points.getLast().done()) {
+      points.clear(); // a new phase has a rate of its own
+    }
     switch (style) {
       case HIDDEN -> {}
       case REDRAWN -> redraw(what, done, total);

@@ -3,6 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.storage.StorageSession;
 import io.lumeo.rest.client.ServerClient;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +29,10 @@ final class VolumeMount implements Callable<Integer> {
 
   @Mixin private MountAddress address;
 
-  @Parameters(index = "1", paramLabel = "MOUNTPOINT", description = "An existing directory.")
+  @Parameters(
+      index = "1",
+      paramLabel = "MOUNTPOINT",
+      description = "A directory; it is created if it is missing.")
   private Path mountPoint = Path.of("");
 
   @Option(
@@ -85,7 +89,7 @@ final class VolumeMount implements Callable<Integer> {
   }
 
   private Mounts.Request ofPool() throws StorageFailure, IOException {
-    var volume = address.find(change.directory());
+    var volume = IncompleteCopies.check(address.find(change.directory()));
     var data = volume.data();
     return request(
         volume.name(),

@@ -130,7 +130,8 @@ final class SnapshotCommands {
               description = "Only those of this SYSTEM:, pool or volume.")
           @Nullable Address address)
       throws StorageFailure, IOException {
-    new VolumeListing(session, options).print(address, options.exact, Volume::isSnapshot);
+    new VolumeListing(session, options)
+        .print(address, options.exact, volume -> volume.isSnapshot() || volume.isIncompleteCopy());
   }
 
   @Command(

@@ -7,6 +7,7 @@ import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.Tags;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
@@ -48,7 +49,13 @@ final class VolumeCommands {
               description =
                   "[SYSTEM:][POOL/]NAME; the pool can be left out where there is only one.")
           Address address,
-      @Parameters(paramLabel = "SIZE", description = "Its size: 10G, 512MiB, 4096s, …") Size size,
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "SIZE",
+              description = "Its size: 10G, 512MiB, 4096s, …")
+          @Nullable Size sizeArgument,
+      @Option(names = "--size", paramLabel = "SIZE", description = "The same as SIZE.")
+          @Nullable Size sizeOption,
       @Mixin Tags tags,
       @Mixin DriverOptions driverOptions,
       @Option(
@@ -64,6 +71,11 @@ final class VolumeCommands {
           @Nullable Path externalOrigin,
       @ArgGroup(exclusive = false) @Nullable Encryption encryption)
       throws StorageFailure, IOException {
+    var size = oneSize(sizeArgument, sizeOption);
+    if (size == null) {
+      throw new StorageException.InvalidArgument(
+          "the size is missing; give it as SIZE or with --size, for example 10G");
+    }
     int slash = address.path().lastIndexOf('/');
     var pool = address.path().substring(0, Math.max(0, slash));
     var name = address.path().substring(slash + 1);
@@ -82,6 +94,15 @@ final class VolumeCommands {
                         externalOrigin == null ? null : externalOrigin.toAbsolutePath().toString(),
                         driverOptions.values()))
                 .saying("volume '%s' of %s created".formatted(name, Size.human(size.bytes()))));
+  }
+
+  private static <T> @Nullable T oneSize(@Nullable T argument, @Nullable T option)
+      throws StorageException {
+    if (argument != null && option != null) {
+      throw new StorageException.InvalidArgument(
+          "the size is given twice; give either SIZE or --size");
+    }
+    return argument == null ? option : argument;
   }
 
   /// Both or none.
@@ -116,7 +137,10 @@ final class VolumeCommands {
           boolean all)
       throws StorageFailure, IOException {
     new VolumeListing(session, options)
-        .print(address, options.exact, volume -> all || !volume.isSnapshot());
+        .print(
+            address,
+            options.exact,
+            volume -> all || !volume.isSnapshot() || volume.isIncompleteCopy());
   }
 
   @Command(
@@ -169,7 +193,10 @@ final class VolumeCommands {
             address,
             (target, names) ->
                 Export.of(
-                    target, names, names.volumeOrSnapshot(address.path()), place(target, options)));
+                    target,
+                    names,
+                    IncompleteCopies.check(names.volumeOrSnapshot(address.path())),
+                    place(target, options)));
     var printer = session.printer(options);
     printer.document(export, () -> export.lines().forEach(printer::line));
   }
@@ -304,17 +331,20 @@ final class VolumeCommands {
                 "How much less is written last, after two dashes: -- -1G.",
                 "Without it, only the file system grows to fill the volume."
               })
-          @Nullable SizeChange size,
+          @Nullable SizeChange sizeArgument,
+      @Option(names = "--size", paramLabel = "SIZE", description = "The same as SIZE.")
+          @Nullable SizeChange sizeOption,
       @Option(names = "--volume-only", description = "Leave what lies on the volume as it is.")
           boolean volumeOnly,
       @Option(names = "--no-shrink", description = "Refuse a size that is less than it has.")
           boolean noShrink)
       throws StorageFailure, IOException {
+    var size = oneSize(sizeArgument, sizeOption);
     return session.request(
         options,
         address,
         names -> {
-          var volume = names.volumeOrSnapshot(address.path());
+          var volume = IncompleteCopies.check(names.volumeOrSnapshot(address.path()));
           return size == null
               ? Request.of(new Change.GrowFileSystem(volume.uuid()))
               : resizing(volume, size.applyTo(volume.sizeBytes()), volumeOnly, noShrink);

@@ -306,7 +306,7 @@ final class VolumeListing {
     var data = volume.data();
     return new VolumeRow(
         volume.name(),
-        volume.isSnapshot() ? "snapshot" : volume.origin() == null ? "volume" : "clone",
+        kind(volume),
         address,
         volume.sizeBytes(),
         data == null ? null : data.usedBytes(),
@@ -365,5 +365,15 @@ final class VolumeListing {
 
   private static @Nullable Instant seconds(@Nullable Instant at) {
     return at == null ? null : Instant.ofEpochSecond(at.getEpochSecond());
+  }
+
+  private static String kind(Volume volume) {
+    if (volume.isIncompleteCopy()) {
+      return "incomplete";
+    }
+    if (volume.tags().contains(OwnTags.DIVERGED)) {
+      return "diverged";
+    }
+    return volume.isSnapshot() ? "snapshot" : volume.origin() == null ? "volume" : "clone";
   }
 }

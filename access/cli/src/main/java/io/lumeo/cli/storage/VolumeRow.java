@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A volume or snapshot as `list` and `show` print it.
 ///
-/// @param kind `volume`, `clone` or `snapshot`
+/// @param kind `volume`, `clone` or `snapshot`; for a copy also `incomplete` or `diverged`
 /// @param address by which commands find it
 /// @param mappedBytes what it holds, shared or not; null if the system does not say
 /// @param exclusiveBytes what deleting it would free; null if that was never counted

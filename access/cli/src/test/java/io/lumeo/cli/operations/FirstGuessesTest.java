@@ -67,11 +67,21 @@ class FirstGuessesTest {
   }
 
   @Test
+  void aSizeCanBeAnOption() {
+    makePhotos();
+    assertThat(lumeo.ok("volume create data --size 1G")).contains("of 1 GiB created");
+    assertThat(lumeo.ok("volume resize data --size 2G")).contains("has 2 GiB now");
+    lumeo.fails(2, "the size is missing", "volume create other");
+    lumeo.fails(2, "given twice", "volume create other 1G --size 2G");
+  }
+
+  @Test
   void wrongWordsNameTheRightCommand() {
     lumeo.fails(2, "with: lumeo snapshot create photos", "snapshot photos");
     lumeo.fails(2, "did you mean 'list'?", "snapshot lst");
     lumeo.fails(2, "'lumeo volume export' gives", "volume attach photos");
     lumeo.fails(2, "'lumeo pool list' lists", "host list");
+    lumeo.fails(2, "did you mean '--file'?", "snapshot restore photos@monday --path /etc");
     lumeo.fails(2, "a URL names no system", "ls https://db1:8443/photos");
   }
 

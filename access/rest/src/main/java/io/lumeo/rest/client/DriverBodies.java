@@ -1,5 +1,6 @@
 package io.lumeo.rest.client;
 
+import io.lumeo.storage.Extent;
 import io.lumeo.storage.UnfinishedPlan;
 import java.util.List;
 import java.util.Map;
@@ -26,4 +27,7 @@ public final class DriverBodies {
   ///
   /// @param fields a JSON object
   public record Details(Object fields) {}
+
+  /// The result of [io.lumeo.storage.StorageSystem#unmodifiedExtents].
+  public record UnmodifiedExtents(List<Extent> extents) {}
 }

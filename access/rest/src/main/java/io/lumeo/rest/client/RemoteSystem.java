@@ -18,6 +18,7 @@ import io.lumeo.storage.Inspection;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Outcome;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Progress;
@@ -163,6 +164,15 @@ record RemoteSystem(
   }
 
   @Override
+  public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+    return server
+        .get(
+            SYSTEM + "/inventory/" + encode(snapshot) + "/unmodified",
+            DriverBodies.UnmodifiedExtents.class)
+        .extents();
+  }
+
+  @Override
   public VolumeParts open(String volume, List<Extent> parts, boolean writable)
       throws StorageFailure {
     var found =
@@ -173,8 +183,9 @@ record RemoteSystem(
                     "there is no volume %s in the pool; look at the inventory"
                         .formatted(Words.printable(volume))));
     PoolParts.checkAccess(found.name(), found.tags(), writable);
+    var prefix = OwnTags.isArriving(found.tags()) ? PoolParts.INCOMPLETE_EXPORT_PREFIX : "";
     try {
-      return new PoolParts(found.name(), server.open(found.name()), () -> {}, parts);
+      return new PoolParts(found.name(), server.open(prefix + found.name()), () -> {}, parts);
     } catch (IOException e) {
       throw PoolFailures.of("open a volume of " + name, e);
     }

@@ -15,6 +15,7 @@ import io.lumeo.rest.Shape;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.StoreSize;
 import io.lumeo.storage.Change.WithFileSystem;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.NameResolver;
@@ -231,7 +232,8 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
         : resized(volume, wanted.sizeBytes(), wanted);
   }
 
-  private static Change resized(Volume volume, long sizeBytes, VolumeChange wanted) {
+  private static Change resized(Volume volume, long sizeBytes, VolumeChange wanted)
+      throws StorageFailure {
     if (Boolean.TRUE.equals(wanted.shrink())) {
       return new Change.ShrinkVolume(volume.uuid(), sizeBytes);
     }
@@ -247,7 +249,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
         grow == null
             ? WithFileSystem.GROW_IF_SEEN
             : grow ? WithFileSystem.GROW : WithFileSystem.LEAVE;
-    return new Change.ExtendVolume(volume.uuid(), sizeBytes, fileSystem);
+    return new Change.ExtendVolume(IncompleteCopies.check(volume).uuid(), sizeBytes, fileSystem);
   }
 
   private static Change tagged(Volume volume, Collection<String> wanted) throws StorageFailure {

@@ -13,6 +13,7 @@ import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
 import io.lumeo.rest.client.DriverBodies.Details;
 import io.lumeo.rest.client.DriverBodies.UnfinishedPlans;
+import io.lumeo.rest.client.DriverBodies.UnmodifiedExtents;
 import io.lumeo.rest.client.InventoryPage;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ForwardingSystem;
@@ -62,6 +63,15 @@ final class DriverResources implements ResourceGroup {
                     "what only its driver knows of a pool or volume",
                     call -> Answer.ok(new Details(system(call).details(call.segment("uuid")))))
                 .giving(Shape.one(Details.class)),
+            Route.of(
+                    "GET",
+                    INVENTORY + "/{uuid}/unmodified",
+                    "the ranges of a snapshot that are unchanged since its creation",
+                    call ->
+                        Answer.ok(
+                            new UnmodifiedExtents(
+                                system(call).unmodifiedExtents(call.segment("uuid")))))
+                .giving(Shape.one(UnmodifiedExtents.class)),
             Route.of("GET", PLANS, "the plans that were begun and not ended", this::unfinished)
                 .giving(Shape.one(UnfinishedPlans.class)),
             Route.of("POST", PLANS, "plans a change", this::plan)

@@ -5,6 +5,7 @@ import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.RunContext;
+import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.Migration;
 import io.lumeo.agent.runs.MigrationStatus;
 import io.lumeo.agent.runs.MigrationStatus.State;
@@ -180,7 +181,7 @@ final class MigrationResources implements ResourceGroup {
     var proposal = migrator.propose(names, wanted.volume(), target, schedule, new Random());
     if (call.flag(Route.DRY_RUN)) {
       migrator.checkAddable(proposal);
-      return would("migration.start", proposal.sides());
+      return would("migration.start", proposal.sides(), proposal.warnings());
     }
     var sides = migrator.start(proposal);
     migrator.snapshot(sides);
@@ -194,7 +195,7 @@ final class MigrationResources implements ResourceGroup {
     var sides = sides(call, find(call));
     if (call.flag(Route.DRY_RUN)) {
       migrator(call, false).rehearse(sides, patience.isPositive());
-      return would("migration.finish", sides);
+      return would("migration.finish", sides, List.of());
     }
     finishing.add(sides.migration().id());
     try {
@@ -209,7 +210,7 @@ final class MigrationResources implements ResourceGroup {
     var sides = sides(call, find(call));
     if (call.flag(Route.DRY_RUN)) {
       migrator(call, false).checkRemovable(sides.migration());
-      return would("migration.cancel", sides);
+      return would("migration.cancel", sides, List.of());
     }
     try {
       var left = migrator(call, true).cancel(sides);
@@ -219,7 +220,7 @@ final class MigrationResources implements ResourceGroup {
     }
   }
 
-  private static Answer would(String verb, Sides sides) {
+  private static Answer would(String verb, Sides sides, List<String> warnings) {
     var migration = sides.migration();
     return Answer.ok(
         new RunView(
@@ -227,7 +228,7 @@ final class MigrationResources implements ResourceGroup {
             verb,
             migration.source().name().text(),
             RunView.Result.WOULD,
-            migration.policy().title(),
+            migration.policy().title() + CopyRun.suffix(warnings),
             List.of()));
   }
 

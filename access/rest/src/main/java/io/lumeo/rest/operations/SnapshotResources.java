@@ -17,6 +17,7 @@ import io.lumeo.rest.Call;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
@@ -89,6 +90,15 @@ final class SnapshotResources implements ResourceGroup {
             .taking(Shape.one(CopyRequest.class))
             .giving(run)
             .changingStorage(),
+        Route.of(
+                "POST",
+                SNAPSHOT + "/compare",
+                "compares the copies of its volume with their sources",
+                this::compare)
+            .needs(Role.ADMINISTRATOR)
+            .taking(Shape.one(CopyRequest.class))
+            .giving(run)
+            .changingStorage(),
         // A POST, so that no link starts it. As a computation it is never a task or replayed, an
         // account has two at most, and the response ends when the caller loses access.
         Route.of("POST", SNAPSHOT + "/download", "gives one file that it holds", this::download)
@@ -110,7 +120,9 @@ final class SnapshotResources implements ResourceGroup {
     var host = systems.member(call).setup();
     var inventory = host.system().inventory();
     return new Found(
-        host, inventory, new NameResolver(inventory).snapshot(call.segment("snapshot")));
+        host,
+        inventory,
+        IncompleteCopies.check(new NameResolver(inventory).snapshot(call.segment("snapshot"))));
   }
 
   /// The same for an action that records itself from here on.
@@ -170,17 +182,20 @@ final class SnapshotResources implements ResourceGroup {
             name,
             new TreeSet<>(),
             holder);
-    return Answer.ok(copy(call, job, found.snapshot().origin() + " " + there.pool().uuid()));
+    return Answer.ok(copy(call, job, found.snapshot()));
   }
 
-  private RunView copy(Call call, CopyRun.Job job, String key) throws StorageFailure, IOException {
+  private RunView copy(Call call, CopyRun.Job job, Volume snapshot)
+      throws StorageFailure, IOException {
     var state = managed.state();
     var run = new CopyRun(state.changes(), state.recorder(), ManagedSystems.author(call.caller()));
     var from = job.from().name();
     if (call.flag(Route.DRY_RUN)) {
-      var words = CopyRun.words(run.rehearse(job));
+      var words =
+          CopyRun.words(run.rehearse(job)) + CopyRun.planWarnings(job.from(), snapshot, job.to());
       return new RunView(from, "snapshot.copy", job.name(), RunView.Result.WOULD, words, List.of());
     }
+    var key = snapshot.origin() + " " + job.to().pool().uuid();
     if (!copying.add(key)) {
       throw new StorageFailure.Busy(
           "a snapshot of the same volume is being copied to %s; wait until that has ended"
@@ -194,6 +209,29 @@ final class SnapshotResources implements ResourceGroup {
       copying.remove(key);
       managed.refresh(from, call);
       managed.refresh(job.to().host().name(), call);
+    }
+  }
+
+  private Answer compare(Call call) throws StorageFailure, IOException {
+    var wanted = call.body(CopyRequest.class);
+    var there =
+        CopyTarget.on(systems.member(wanted.system()).setup(), Optional.ofNullable(wanted.pool()));
+    var found = begin(call);
+    var state = managed.state();
+    try {
+      var result =
+          new CopyRun(state.changes(), state.recorder(), ManagedSystems.author(call.caller()))
+              .compare(found.host(), found.snapshot(), found.name(), there, new CallProgress(call));
+      return Answer.ok(
+          new RunView(
+              found.host().name(),
+              "snapshot.compare",
+              found.name(),
+              RunView.Result.DONE,
+              result,
+              List.of()));
+    } finally {
+      managed.refresh(there.host().name(), call);
     }
   }
 

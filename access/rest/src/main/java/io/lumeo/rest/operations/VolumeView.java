@@ -42,6 +42,8 @@ import org.jspecify.annotations.Nullable;
 /// @param isOurs whether a policy made it
 /// @param policy which one, or null
 /// @param held by whom it is held
+/// @param isIncompleteCopy whether it is a copy that can only be resumed or deleted
+/// @param isDivergedCopy whether it is a copy that was found to differ from its source
 /// @param fileSystem as `blkid` names it; of an encrypted volume what is behind that, as far as
 ///   anybody can see it
 /// @param mountPoint where its file system is mounted, or null
@@ -78,6 +80,8 @@ public record VolumeView(
     List<String> held,
     boolean isOpen,
     boolean isReadOnly,
+    boolean isIncompleteCopy,
+    boolean isDivergedCopy,
     @Nullable String fileSystem,
     @Nullable String mountPoint,
     @Nullable Long fileSystemSizeBytes,
@@ -143,7 +147,10 @@ public record VolumeView(
         volume.attributes().externalOrigin(),
         counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
         counted == null ? null : counted.countedAt(),
-        volume.capabilities().stream().sorted().toList(),
+        volume.capabilities().stream()
+            .filter(capability -> !volume.isIncompleteCopy() || capability == Capability.TRASH)
+            .sorted()
+            .toList(),
         volume.health().state(),
         commands.reasonOf(volume.health()),
         statuses.of(inventory.system(), volume),
@@ -153,6 +160,8 @@ public record VolumeView(
         facts == null ? List.of() : List.copyOf(facts.holds()),
         volume.open(),
         volume.readOnly(),
+        volume.isIncompleteCopy(),
+        volume.tags().contains(OwnTags.DIVERGED),
         fileSystem == null ? null : fileSystem.type(),
         fileSystem == null ? null : fileSystem.mountPoint(),
         size(mounted),

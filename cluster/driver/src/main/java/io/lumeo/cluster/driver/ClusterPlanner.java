@@ -2,6 +2,7 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Unsupported;
@@ -18,6 +19,10 @@ import java.util.TreeSet;
 /// @param pool the uuid of the cluster
 record ClusterPlanner(String pool, Catalogue volumes, Drafting draft) {
   Drafting plan(Change change) throws StorageFailure {
+    for (var uuid : IncompleteCopies.usedBy(change)) {
+      var used = volumes.get(uuid);
+      IncompleteCopies.check(used.name(), used.tags());
+    }
     var creation = new CreationPlans(pool, volumes, draft);
     var trash = new TrashPlans(volumes, draft);
     return switch (change) {
@@ -26,7 +31,8 @@ record ClusterPlanner(String pool, Catalogue volumes, Drafting draft) {
       case Change.CreateSnapshots c -> creation.snapshots(c.snapshots());
       case Change.CreateClone c -> creation.cloneOf(c);
       case Change.BeginCopy c -> creation.beginCopy(c);
-      case Change.CompleteCopy c -> creation.completeCopy(c);
+      case Change.SealCopy c -> creation.sealCopy(c.volume(), false);
+      case Change.CompleteCopy c -> creation.sealCopy(c.volume(), true);
       case Change.ExtendVolume c -> extend(c);
       case Change.RollBack c -> rollBack(c, creation);
       case Change.Trim c -> trim(c);

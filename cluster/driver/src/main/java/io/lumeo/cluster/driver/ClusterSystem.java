@@ -202,6 +202,13 @@ final class ClusterSystem implements StorageSystem {
     return content.delta(volume(snapshot), base == null ? null : volume(base));
   }
 
+  /// No client can write to a snapshot of a cluster.
+  @Override
+  public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+    var found = volume(snapshot);
+    return found.snapshot() ? List.of(new Extent(0, found.sizeBytes())) : List.of();
+  }
+
   @Override
   public VolumeParts open(String volume, List<Extent> parts, boolean writable)
       throws StorageFailure {

@@ -105,7 +105,7 @@ record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
     }
     var base = volumes.get(change.base());
     var copied = OwnTags.copiedIn(base.tags());
-    if (!base.snapshot() || OwnTags.isArriving(base.tags())) {
+    if (!base.snapshot()) {
       throw new StorageFailure.Refused(
           "'%s' is no whole copy of a snapshot, so nothing can be built on it"
               .formatted(base.name()));
@@ -117,8 +117,9 @@ record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
             change.name(), base.name());
   }
 
-  Drafting completeCopy(Change.CompleteCopy change) throws StorageFailure {
-    var volume = volumes.get(change.volume());
+  /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
+  Drafting sealCopy(String uuid, boolean complete) throws StorageFailure {
+    var volume = volumes.get(uuid);
     var arriving = volume.tags().stream().filter(tag -> OwnTags.isArriving(List.of(tag))).toList();
     draft.touching(volume);
     if (arriving.isEmpty()) {
@@ -126,8 +127,16 @@ record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
     }
     return draft
         .step(
-            "make a snapshot of '%s' itself".formatted(volume.name()),
-            new VolumeChange.Update(volume.uuid(), null, List.of(), arriving, null, true))
+            volume.snapshot()
+                ? "change the tags of '%s'".formatted(volume.name())
+                : "make a snapshot of '%s' itself".formatted(volume.name()),
+            new VolumeChange.Update(
+                volume.uuid(),
+                null,
+                List.of(),
+                complete ? arriving : List.of(),
+                null,
+                volume.snapshot() ? null : true))
         .expect("'%s' is a snapshot, and nobody writes to it", volume.name());
   }
 

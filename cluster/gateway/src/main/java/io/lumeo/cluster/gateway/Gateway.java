@@ -322,7 +322,9 @@ public final class Gateway implements Service {
     return around.then(
         around.askMaster(new AdminRequest.ListVolumes(after, PAGE_VOLUMES, true)),
         page -> {
-          page.volumes().stream().filter(volume -> !volume.trashed()).forEach(found::add);
+          page.volumes().stream()
+              .filter(volume -> !volume.trashed() && !VolumeInfo.isIncompleteCopy(volume.tags()))
+              .forEach(found::add);
           return page.volumes().isEmpty()
               ? CompletableFuture.completedFuture(found)
               : list(page.volumes().getLast().uuid(), found);

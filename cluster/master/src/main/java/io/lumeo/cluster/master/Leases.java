@@ -15,6 +15,7 @@ import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.Lease;
 import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.VolumeInfo;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -76,6 +77,12 @@ final class Leases {
             .orElse(null);
     if (volume == null) {
       return ClusterException.failure(Code.NOT_FOUND, "there is no volume " + request.volume());
+    }
+    if (!ofACommand && VolumeInfo.isIncompleteCopy(volume.tags())) {
+      return ClusterException.failure(
+          Code.NOT_FOUND,
+          "'%s' is an incomplete copy; run the copy again to resume it, or delete it"
+              .formatted(volume.name()));
     }
     if (request.resumes() != 0
         && (volume.snapshot() || request.resumes() != state.resumableEpoch(volume.uuid()))) {

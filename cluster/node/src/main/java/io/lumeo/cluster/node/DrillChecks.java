@@ -95,7 +95,7 @@ record DrillChecks(DataBackup backup, ClusterState saved, AdminClient admin, Pro
       progress.report("read the volumes", done++, volumes.size());
       var slots = saved.slots(volume.uuid(), 0, Integer.MAX_VALUE);
       compareTable(volume, slots);
-      if (!volume.trashed()) {
+      if (!volume.trashed() && !VolumeInfo.isIncompleteCopy(volume.tags())) {
         try (var device = NbdClient.connect(UnixDomainSocketAddress.of(socket), volume.name())) {
           require(device.sizeBytes() == volume.sizeBytes(), volume.name() + " has another size");
           compareFirstExtent(volume, slots, device);

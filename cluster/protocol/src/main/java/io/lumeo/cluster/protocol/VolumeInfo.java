@@ -29,4 +29,11 @@ public record VolumeInfo(
     long mappedBytes,
     long debtBytes,
     @Nullable String gateway,
-    int fewestReplicas) {}
+    int fewestReplicas) {
+
+  /// Whether these tags mark a copy from another system that is not complete. Gateways do not serve
+  /// it; only the command that writes it attaches it.
+  public static boolean isIncompleteCopy(SortedSet<String> tags) {
+    return tags.stream().anyMatch(tag -> tag.startsWith("lumeo.arriving="));
+  }
+}

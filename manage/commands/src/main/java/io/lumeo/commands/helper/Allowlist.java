@@ -168,6 +168,7 @@ public final class Allowlist {
       stat -L -c {STAT} -- {DEVICE}+
       test -b {DEVICE}
       blockdev --getsize64 {DEVICE}
+      blockdev --getss {DEVICE}
       lsblk --json --inverse --paths --output NAME,KNAME,TYPE,RO,STATE -- {DEVICE}+
       lsblk --json --paths --output NAME,MAJ:MIN,MOUNTPOINT -- {DEVICE}
       losetup --noheadings --output NAME --associated {DEVICE}
@@ -197,6 +198,9 @@ public final class Allowlist {
       mkdir -p -m 700 {ATTACHED}
       nbdfuse {SHOWN} {SERVED}
       losetup --find --show {SHOWN}
+      losetup --find --show --sector-size {NUMBER} {SHOWN}
+      losetup --find --show --sector-size {NUMBER} {VOLUME_DEVICE}
+      losetup --noheadings --output NAME --associated {VOLUME_DEVICE}
       losetup --noheadings --list --output NAME,BACK-FILE
       losetup --detach {DEVICE}
       umount --lazy {ATTACHED}

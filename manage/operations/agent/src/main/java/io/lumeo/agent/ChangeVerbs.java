@@ -48,6 +48,7 @@ final class ChangeVerbs {
       case Change.RestoreFromTrash c -> verb("trash.restore", c.volume());
       case Change.Purge c -> verb("trash.purge", c.volume());
       case Change.BeginCopy c -> verb("copy.begin", c.snapshot());
+      case Change.SealCopy c -> verb("copy.seal", c.volume());
       case Change.CompleteCopy c -> verb("copy.complete", c.volume());
       case Change.CreateThinPool c -> verb("pool.create", c.group());
       case Change.ExtendPoolData c -> verb("pool.extend", c.pool());

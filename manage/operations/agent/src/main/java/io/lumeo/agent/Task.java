@@ -16,6 +16,8 @@ public record Task(Kind kind, String id) {
     VERIFICATION,
     /// Copying a policy's snapshots to another host.
     COPY,
+    /// Comparing those copies with their sources.
+    COMPARISON,
     TRIM
   }
 
@@ -36,6 +38,11 @@ public record Task(Kind kind, String id) {
   /// @param copies their id there
   public static Task copy(String copies) {
     return new Task(Kind.COPY, copies);
+  }
+
+  /// The full comparison of the copies with this id.
+  public static Task comparison(String copies) {
+    return new Task(Kind.COMPARISON, copies);
   }
 
   public static Task trim(String name) {

@@ -15,12 +15,14 @@ import java.util.function.Predicate;
 /// @param id what they belong to there, as snapshots belong to a policy: `databases.on.backup`
 /// @param pool the thin pool that holds them, `vg0/thin`; empty for the only one there
 /// @param retention which of them are kept; what it would not keep is not copied
+/// @param comparison when they are compared with their source snapshots in full
 public record CopySettings(
     String id,
     String to,
     Optional<String> pool,
     RetentionPolicy retention,
     Optional<VerificationSettings> verification,
+    Optional<TimetableSettings> comparison,
     Duration maximumAge) {
   private static final String ON = ".on.";
   private static final int LONGEST_ID = 63;
@@ -49,6 +51,10 @@ public record CopySettings(
               "verification",
               VerificationSettings.SECTION,
               "how it is proven that snapshots can be read")
+          .optional(
+              "comparison",
+              TimetableSettings.SECTION,
+              "when the copies are compared with their source snapshots, reading all data")
           .defaulting(
               "maximumAge",
               Scalars.duration("10m", "3650d"),
@@ -79,6 +85,7 @@ public record CopySettings(
         RetentionKeys.of(
             copies.get("retention", Values.class), id, policy.get("zone", ZoneId.class)),
         copies.find("verification", VerificationSettings.class),
+        copies.find("comparison", TimetableSettings.class),
         copies.get("maximumAge", Duration.class));
   }
 

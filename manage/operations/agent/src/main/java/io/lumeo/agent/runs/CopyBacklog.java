@@ -63,7 +63,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   }
 
   /// The uuids of the snapshots that have a complete copy, whoever made it.
-  private static Set<String> present(CopyTarget there) {
+  static Set<String> present(CopyTarget there) {
     return wholeCopies(there)
         .flatMap(copy -> OwnTags.copiedIn(copy.tags()).stream())
         .collect(Collectors.toSet());

@@ -8,8 +8,10 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.copies.Copied;
+import io.lumeo.copies.CopyComparer;
 import io.lumeo.copies.CopyProposal;
 import io.lumeo.copies.CopyRequest;
+import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /// Copies a snapshot to another host on behalf of an author. Each change on either host is audited,
 /// between the copy's intent and outcome lines.
@@ -113,12 +116,26 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   public static String words(Job job, Copied copied) {
     var place = "on %s as %s".formatted(job.to().host().name(), job.to().nameOf(copied.name()));
     var bytes = Words.bytes(copied.carriedBytes());
-    return copied.unchanged()
-        ? "unchanged: it is %s already".formatted(place)
-        : copied
-            .base()
-            .map(base -> "%s: %s carried, what differs from %s".formatted(place, bytes, base))
-            .orElse("%s: %s carried, all that it holds".formatted(place, bytes));
+    var outcome =
+        copied.unchanged()
+            ? "unchanged: it is %s already".formatted(place)
+            : copied
+                .base()
+                .map(base -> "%s: %s carried, what differs from %s".formatted(place, bytes, base))
+                .orElse("%s: %s carried, all that it holds".formatted(place, bytes));
+    return outcome + suffix(copied.warnings());
+  }
+
+  /// Warnings, formatted to follow a description.
+  public static String suffix(List<String> warnings) {
+    return warnings.stream().map("; warning: %s"::formatted).collect(Collectors.joining());
+  }
+
+  /// The warnings of a dry run, formatted to follow its description.
+  public static String planWarnings(HostSetup from, Volume volume, CopyTarget to)
+      throws StorageFailure {
+    return suffix(
+        SectorSizes.of(from.system(), volume, to.host().system(), to.pool().uuid()).warnings());
   }
 
   /// Copies a snapshot, or resumes its copy.
@@ -137,6 +154,57 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
         copied -> "%s %s".formatted(job.name(), words(job, copied)));
   }
 
+  /// Compares the copies of a volume's snapshots with their sources in full; see [CopyComparer].
+  ///
+  /// @param named the volume, or a snapshot that must be among those compared
+  /// @param name what messages call it
+  /// @return a description of the result, if all copies are equal
+  /// @throws StorageFailure.Damaged if a copy differs
+  /// @throws StorageFailure.NotFound if there is nothing to compare
+  /// @throws IOException if it cannot be recorded
+  public String compare(HostSetup from, Volume named, String name, CopyTarget to, Progress progress)
+      throws StorageFailure, IOException {
+    checkWithinReach(from);
+    checkWithinReach(to.host());
+    var origin = named.isSnapshot() ? SnapshotCopier.originOf(named) : named.uuid();
+    var comparer = new CopyComparer(from.system(), to.host().system(), applier());
+    return recorded(
+        new Intent(
+            author.actor(), author.source(), "snapshot.compare", from.name(), List.of(origin)),
+        "compare-" + origin,
+        name,
+        () -> describe(comparer.compare(origin, to.pool().uuid(), progress), named, name, to),
+        Function.identity());
+  }
+
+  private static String describe(
+      List<CopyComparer.Result> results, Volume named, String name, CopyTarget to)
+      throws StorageFailure {
+
+    var different =
+        results.stream()
+            .filter(result -> !result.equal())
+            .map(result -> to.nameOf(result.pair().copy().name()))
+            .toList();
+    if (!different.isEmpty()) {
+      throw new StorageFailure.Damaged(divergence(to, different));
+    }
+    if (results.stream()
+        .noneMatch(result ->
+            !named.isSnapshot() || result.pair().snapshot().uuid().equals(named.uuid()))) {
+      throw new StorageFailure.NotFound(
+          "%s has no complete copy of %s whose source snapshot still exists; copy a snapshot first"
+              .formatted(to.host().name(), name));
+    }
+    return "every copy on %s equals its source (%d compared)"
+        .formatted(to.host().name(), results.size());
+  }
+
+  static String divergence(CopyTarget to, List<String> copies) {
+    return "these copies on %s differ from their source snapshots: %s; check which side changed, copy again, and delete the diverged copies"
+        .formatted(to.host().name(), String.join(", ", copies));
+  }
+
   /// The transfer of a snapshot.
   @FunctionalInterface
   public interface Work<T> {
@@ -151,7 +219,13 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   public <T> T recorded(
       HostSetup host, String snapshot, String title, Work<T> work, Function<T, String> outcome)
       throws StorageFailure, IOException {
-    var open = recorder.beginRead(intent(host, snapshot), "copy-" + snapshot, title);
+    return recorded(intent(host, snapshot), "copy-" + snapshot, title, work, outcome);
+  }
+
+  private <T> T recorded(
+      Intent intent, String key, String title, Work<T> work, Function<T, String> outcome)
+      throws StorageFailure, IOException {
+    var open = recorder.beginRead(intent, key, title);
     try {
       var done = work.run();
       recorder.endRead(open, AuditResult.DONE, outcome.apply(done));

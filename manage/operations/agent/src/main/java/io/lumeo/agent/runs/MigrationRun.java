@@ -116,7 +116,12 @@ public record MigrationRun(
     }
     var last = carry(snapshot(here), here, there, progress);
     return new Copied(
-        last.volume(), last.name(), resumed + last.carriedBytes(), last.base(), last.unchanged());
+        last.volume(),
+        last.name(),
+        resumed + last.carriedBytes(),
+        last.base(),
+        last.unchanged(),
+        last.warnings());
   }
 
   /// The two looks only give names; the copier takes its own.

@@ -14,7 +14,9 @@ import io.lumeo.configuration.PolicyChange;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.SourceText;
+import io.lumeo.copies.SectorSizes;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
@@ -109,7 +111,7 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
       HostSettings host, Optional<String> address, Optional<String> pool, @Nullable String name) {}
 
   /// A migration that was checked and is not yet in the configuration.
-  public record Proposal(Sides sides, Edit addition) {}
+  public record Proposal(Sides sides, Edit addition, List<String> warnings) {}
 
   /// Refuses a migration that could not end. Nothing is changed.
   ///
@@ -118,7 +120,7 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
       NameResolver names, String volume, Target target, String schedule, RandomGenerator random)
       throws StorageFailure, IOException, InterruptedException {
     var editor = site.editor();
-    var moving = names.volume(volume);
+    var moving = IncompleteCopies.check(names.volume(volume));
     Migration.checkArrivalFinished(editor.configuration(), moving);
     var id = Migration.newId(moving.name(), random);
     var unlisted = target.address().map(_ -> Migration.ownHost(id, target.host()));
@@ -137,7 +139,9 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
         sides,
         run -> {
           run.check();
-          return new Proposal(sides, addition);
+          var sectors =
+              SectorSizes.of(sides.source().system(), moving, host.system(), there.pool().uuid());
+          return new Proposal(sides, addition, sectors.warnings());
         });
   }
 

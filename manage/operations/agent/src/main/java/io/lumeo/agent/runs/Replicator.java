@@ -169,6 +169,7 @@ public final class Replicator {
     private final ResolvedPolicy copies;
     private final Backoff attempts;
     private final Inventory here;
+    private List<String> problems = List.of();
 
     Route(PolicySettings policy, CopySettings settings, Inventory here) {
       this.policy = ResolvedPolicy.of(policy);
@@ -276,8 +277,12 @@ public final class Replicator {
           next = again.isBefore(next) ? again : next;
         }
       }
-      note(CopyBacklog.reached(policy, selected, here, hasCopied ? place() : there));
-      return next;
+      var after = hasCopied ? place() : there;
+      note(CopyBacklog.reached(policy, selected, here, after));
+      var comparison = new ScheduledComparison(context, policy, settings);
+      var due = comparison.runIfDue(copyRun(), here, after, new CopyProgress());
+      problems = comparison.problems(after);
+      return due.isBefore(next) ? due : next;
     }
 
     /// An unreadable snapshot must not block later ones: after some attempts the next is tried.
@@ -295,8 +300,7 @@ public final class Replicator {
         if (stop != null) {
           throw new Refused(stop);
         }
-        new CopyRun(context.state().changes(), context.state().recorder(), author())
-            .copy(job(snapshot, there), new CopyProgress());
+        copyRun().copy(job(snapshot, there), new CopyProgress());
         attempts.succeeded(volume);
         return true;
       } catch (StorageFailure failure) {
@@ -321,6 +325,10 @@ public final class Replicator {
           there.freeName(context.name(), snapshot.name()),
           SnapshotTags.ofCopy(VolumeSelection.facts(snapshot), run, copies.id()),
           copies.id());
+    }
+
+    private CopyRun copyRun() {
+      return new CopyRun(context.state().changes(), context.state().recorder(), author());
     }
 
     private Author author() {
@@ -407,6 +415,7 @@ public final class Replicator {
 
     private void tell() {
       var reasons = new ArrayList<>(attempts.reasons());
+      reasons.addAll(problems);
       CopyBacklog.made(policy, here).stream()
           .filter(snapshot -> snapshot.kind() == Volume.Kind.CLASSIC_SNAPSHOT)
           .findFirst()

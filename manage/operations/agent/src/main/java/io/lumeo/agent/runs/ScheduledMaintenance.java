@@ -72,7 +72,7 @@ public final class ScheduledMaintenance {
                   "the run of %s was interrupted".formatted(run.scheduledAt()));
           context.end(run, RunRecord.Result.INTERRUPTED, "it was interrupted");
         }
-        case SNAPSHOT, RETENTION, COPY -> {
+        case SNAPSHOT, RETENTION, COPY, COMPARISON -> {
           // SnapshotScheduler and Replicator handle these.
         }
       }

@@ -76,6 +76,7 @@ public final class VolumeSelection {
         .filter(volume ->
             volume.isSnapshot()
                 && !OwnTags.isInTrash(volume.tags())
+                && !volume.tags().contains(OwnTags.DIVERGED)
                 && !OwnTags.isArriving(volume.tags())
                 && !volume.tags().contains(OwnTags.VERIFY));
   }

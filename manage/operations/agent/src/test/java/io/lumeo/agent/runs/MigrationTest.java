@@ -237,7 +237,7 @@ class MigrationTest {
 
     assertThat(asked)
         .isEqualTo(
-            Map.of("host outline", 10, "host change", 12, "far outline", 8, "far change", 8));
+            Map.of("host outline", 10, "host change", 12, "far outline", 9, "far change", 9));
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.MemorySystem;
@@ -151,6 +152,35 @@ class ReplicatorTest {
         .filter(volume -> volume.tags().contains(HELD))
         .map(Volume::name)
         .toList();
+  }
+
+  @Test
+  void aScheduledComparisonReplacesADamagedCopyAndAlertsUntilItIsDeleted() throws Exception {
+    configure(POLICY + COPIES + "        comparison: {schedule: 0 4 * * *}\n");
+    protect();
+    for (int day = 0; day < 2; day++) {
+      nextDay();
+      copy();
+    }
+    var damaged = copies().getLast();
+    int count = copies().size();
+    backup.corrupt(damaged.uuid(), 0);
+
+    place.time.pass(Duration.ofDays(1));
+    copy();
+
+    assertThat(copies())
+        .hasSize(count)
+        .allMatch(copy ->
+            source.holdsSame(OwnTags.copiedIn(copy.tags()).orElseThrow(), backup, copy.uuid()));
+    assertThat(place.troubles().all())
+        .singleElement()
+        .asString()
+        .contains("differ from their source", damaged.name());
+
+    backup.apply(backup.plan(new Change.Delete(damaged.uuid())), Progress.none());
+    copy();
+    assertThat(place.troubles().all()).isEmpty();
   }
 
   /// There, by whoever verifies that host's own snapshots.

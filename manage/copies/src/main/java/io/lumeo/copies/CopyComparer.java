@@ -1,0 +1,50 @@
+package io.lumeo.copies;
+
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// Compares existing copies with their source snapshots in full, which also finds damage on the
+/// disks. A copy that differs is tagged [OwnTags#DIVERGED]; one that is equal loses that tag.
+///
+/// Safe for use by several threads, for different volumes.
+public record CopyComparer(
+    StorageSystem source, StorageSystem target, SnapshotCopier.Applier applier) {
+
+  /// The result for one copy.
+  public record Result(CopyPair pair, boolean equal) {}
+
+  /// Compares all copies of a volume's snapshots in a pool, oldest first. Copies share blocks, and
+  /// therefore damage, so they are always compared together; shared blocks are read once.
+  ///
+  /// @param origin the uuid of the volume
+  /// @param pool the uuid of the target pool
+  /// @return no result for a copy whose source snapshot has been deleted
+  /// @throws StorageFailure.Cancelled if `progress` asks to stop
+  public List<Result> compare(String origin, String pool, Progress progress) throws StorageFailure {
+    var verifier = new CopyVerifier(source, target, progress);
+    var pairs =
+        CopyPair.allOf(origin, pool, source.outline(), target.outline())
+            .sorted(Comparator.comparing(pair -> SnapshotCopier.takenAt(pair.snapshot())))
+            .toList();
+    var results = new ArrayList<Result>();
+    var lastEqual = Optional.<CopyPair>empty();
+    for (var pair : pairs) {
+      boolean equal =
+          verifier.matches(pair, lastEqual.filter(base -> base.canBeBaseOf(pair.snapshot())));
+      if (equal == pair.isDiverged()) {
+        applier.complete(target, pair.markDiverged(!equal));
+      }
+      if (equal && pair.isReadOnly()) {
+        lastEqual = Optional.of(pair);
+      }
+      results.add(new Result(pair, equal));
+    }
+    return results;
+  }
+}

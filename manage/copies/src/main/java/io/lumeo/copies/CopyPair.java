@@ -1,0 +1,49 @@
+package io.lumeo.copies;
+
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Volume;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/// A snapshot on the source system and its copy on the target system.
+public record CopyPair(Volume snapshot, Volume copy) {
+
+  /// The complete copies in a pool of the snapshots of one volume, whose sources still exist.
+  ///
+  /// @param origin the uuid of that volume
+  static Stream<CopyPair> allOf(String origin, String pool, Inventory here, Inventory there) {
+    return there.volumes().stream()
+        .filter(copy -> copy.pool().equals(pool) && origin.equals(copy.origin()))
+        .filter(copy -> !copy.isIncompleteCopy() && !OwnTags.isInTrash(copy.tags()))
+        .flatMap(copy ->
+            OwnTags.copiedIn(copy.tags())
+                .flatMap(here::volume)
+                .map(snapshot -> new CopyPair(snapshot, copy))
+                .stream());
+  }
+
+  boolean isReadOnly() {
+    return snapshot.readOnly() && copy.readOnly();
+  }
+
+  boolean isDiverged() {
+    return copy.tags().contains(OwnTags.DIVERGED);
+  }
+
+  /// Whether the delta of a snapshot can be taken against this pair. A larger one would leave the
+  /// new copy too large.
+  boolean canBeBaseOf(Volume newer) {
+    return snapshot.pool().equals(newer.pool()) && snapshot.sizeBytes() <= newer.sizeBytes();
+  }
+
+  /// The change that records on the copy whether it differs from the snapshot.
+  Change markDiverged(boolean diverged) {
+    var tag = new TreeSet<>(List.of(OwnTags.DIVERGED));
+    return diverged
+        ? new Change.SetTags(copy.uuid(), tag, new TreeSet<>())
+        : new Change.SetTags(copy.uuid(), new TreeSet<>(), tag);
+  }
+}

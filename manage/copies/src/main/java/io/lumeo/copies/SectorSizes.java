@@ -1,0 +1,49 @@
+package io.lumeo.copies;
+
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Volume;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/// The logical sector sizes on both ends of a copy. File systems and partition tables depend on the
+/// size they were created for, so an exact copy can be unusable on a device with another one.
+///
+/// @param contentBytes the size that the content was written for
+/// @param targetBytes the size of the target pool
+public record SectorSizes(int contentBytes, int targetBytes) {
+
+  /// The sizes for copying a volume or snapshot into the pool with this uuid.
+  public static SectorSizes of(
+      StorageSystem source, Volume volume, StorageSystem target, String pool)
+      throws StorageFailure {
+    return new SectorSizes(ofContent(source, volume), target.sectorBytes(pool));
+  }
+
+  /// The sector size that a volume's content was written for, in bytes.
+  public static int ofContent(StorageSystem system, Volume volume) throws StorageFailure {
+    var recorded = OwnTags.sectorSizeIn(volume.tags());
+    return recorded.isPresent() ? recorded.get() : system.sectorBytes(volume.pool());
+  }
+
+  /// The tags of the copy: these, and the content's sector size if the target has another.
+  public SortedSet<String> addTo(Collection<String> tags) {
+    var all = new TreeSet<>(tags);
+    if (contentBytes != targetBytes) {
+      all.add(OwnTags.sectorSize(contentBytes));
+    }
+    return all;
+  }
+
+  /// A warning if the sizes differ.
+  public List<String> warnings() {
+    return contentBytes == targetBytes
+        ? List.of()
+        : List.of(
+            "the source has %1$d-byte sectors and the target has %2$d-byte sectors, so a file system or partition table may not work there; attach it with 'losetup --sector-size %1$d', as Lumeo does to verify it or restore files"
+                .formatted(contentBytes, targetBytes));
+  }
+}

@@ -1,0 +1,35 @@
+package io.lumeo.copies;
+
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.RunDigest;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.VolumeParts;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+
+/// Checks the ranges of a copy for which its source has no data.
+public final class ZeroCheck {
+  private ZeroCheck() {}
+
+  /// Whether these ranges of a volume hold only zeroes.
+  ///
+  /// @param ranges in ascending order, of whole sectors
+  public static boolean readsAsZeroes(StorageSystem system, String volume, List<Extent> ranges)
+      throws StorageFailure {
+    for (var batch : Transfer.batches(ranges)) {
+      try (var parts = system.open(volume, batch, false)) {
+        var zeroes = ByteBuffer.allocate(VolumeParts.MOST_BYTES);
+        var expected = new RunDigest();
+        for (long left = parts.sizeBytes(); left > 0; left -= zeroes.limit()) {
+          expected.add(zeroes.limit((int) Math.min(left, zeroes.capacity())));
+        }
+        if (!Arrays.equals(expected.end(), parts.digest())) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+}

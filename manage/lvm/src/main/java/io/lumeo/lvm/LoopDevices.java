@@ -1,0 +1,33 @@
+package io.lumeo.lvm;
+
+import io.lumeo.commands.Command;
+import io.lumeo.storage.DeferredInterrupt;
+import io.lumeo.storage.StorageFailure;
+import org.jspecify.annotations.Nullable;
+
+/// Attaches and detaches the loop devices of inspections.
+public final class LoopDevices {
+  private LoopDevices() {}
+
+  /// The command that attaches a file or device and prints the path of the loop device.
+  ///
+  /// @param sectorBytes its logical sector size; null for 512
+  public static Command attach(String backing, @Nullable Integer sectorBytes) {
+    return sectorBytes == null
+        ? Command.of("losetup", "--find", "--show", backing)
+        : Command.of(
+            "losetup", "--find", "--show", "--sector-size", sectorBytes.toString(), backing);
+  }
+
+  /// Detaches all loop devices of a block device, also on an interrupted thread.
+  static void detachAll(HostCommands host, String backing) throws StorageFailure {
+    try (var _ = DeferredInterrupt.begin()) {
+      var loops =
+          host.expectSuccess(
+              Command.of("losetup", "--noheadings", "--output", "NAME", "--associated", backing));
+      for (var loop : loops.lines().toList()) {
+        host.expectSuccess(Command.of("losetup", "--detach", loop.strip()));
+      }
+    }
+  }
+}

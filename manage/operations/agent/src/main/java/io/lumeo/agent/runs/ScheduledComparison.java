@@ -1,0 +1,115 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.RunContext;
+import io.lumeo.agent.RunRecord;
+import io.lumeo.agent.Task;
+import io.lumeo.configuration.CopySettings;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.policies.SnapshotTags;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeMap;
+
+/// Compares one policy's copies with their source snapshots on the schedule of its `comparison`. It
+/// runs on the thread of the [Replicator], so it never overlaps with a copy.
+///
+/// @param context of the host that has the snapshots
+record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettings settings) {
+
+  /// Runs the comparison if it is due.
+  ///
+  /// @return when the next one is due, or now if this one ran: diverged copies must be replaced
+  /// @throws IOException if it cannot be recorded
+  Instant runIfDue(CopyRun copies, Inventory here, CopyTarget there, Progress progress)
+      throws IOException {
+    var timetable = settings.comparison().orElse(null);
+    if (timetable == null) {
+      return Instant.MAX;
+    }
+    for (var run : context.history().underWay(context.name())) {
+      if (run.task().equals(task())) {
+        context.end(run, RunRecord.Result.INTERRUPTED, "it was interrupted");
+      }
+    }
+    var due = context.beginDue(task(), policy.actor(), timetable.of(settings.id()));
+    if (due.run().isEmpty()) {
+      return due.next();
+    }
+    var report = new RunReport();
+    for (var snapshot : oneCopiedPerVolume(here, there)) {
+      var name = here.nameOf(snapshot);
+      try {
+        report.add(
+            name,
+            new ActionResult.Done(
+                Outcome.Result.DONE,
+                copies.compare(context.host(), snapshot, name, there, progress)));
+      } catch (StorageFailure.Damaged diverged) {
+        // The comparison itself has worked. The tags on the copies keep the alert firing.
+        report.add(name, new ActionResult.Done(Outcome.Result.DONE, diverged.getMessage()));
+      } catch (StorageFailure failure) {
+        report.add(name, ActionResult.notBegun(failure));
+      }
+    }
+    context.end(
+        due.run().get(),
+        progress.isCancelled() ? RunRecord.Result.INTERRUPTED : report.result(),
+        report.detail());
+    return context.now();
+  }
+
+  /// What an administrator must know: diverged copies, and a comparison that could not finish.
+  List<String> problems(CopyTarget there) {
+    var problems = new ArrayList<String>();
+    var diverged =
+        there.inventory().volumes().stream()
+            .filter(this::isDiverged)
+            .map(copy -> there.nameOf(copy.name()))
+            .toList();
+    if (!diverged.isEmpty()) {
+      problems.add(CopyRun.divergence(there, diverged));
+    }
+    settings
+        .comparison()
+        .flatMap(_ -> context.history().lastEnded(task(), context.name()))
+        .flatMap(RunRecord::end)
+        .filter(end -> end.result() != RunRecord.Result.DONE)
+        .ifPresent(
+            end -> problems.add("the last comparison did not finish: %s".formatted(end.detail())));
+    return problems;
+  }
+
+  private boolean isDiverged(Volume copy) {
+    var run = SnapshotTags.run(copy.tags());
+    return copy.tags().contains(OwnTags.DIVERGED)
+        && !OwnTags.isInTrash(copy.tags())
+        && run != null
+        && run.policy().equals(settings.id())
+        && SnapshotTags.isFrom(context.name(), copy.tags());
+  }
+
+  private Collection<Volume> oneCopiedPerVolume(Inventory here, CopyTarget there) {
+    var copied = CopyBacklog.present(there);
+    var byVolume = new TreeMap<String, Volume>();
+    CopyBacklog.made(policy, here).stream()
+        .filter(snapshot -> copied.contains(snapshot.uuid()))
+        .sorted(Comparator.comparing(SnapshotCopier::takenAt))
+        .forEach(snapshot -> byVolume.put(SnapshotCopier.originOf(snapshot), snapshot));
+    return byVolume.values();
+  }
+
+  private Task task() {
+    return Task.comparison(settings.id());
+  }
+}
