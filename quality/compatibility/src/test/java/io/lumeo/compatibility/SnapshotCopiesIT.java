@@ -12,7 +12,10 @@ import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.rest.client.DirectoryPool;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.Inspection;
 import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
@@ -99,6 +102,54 @@ class SnapshotCopiesIT {
     }
   }
 
+  /// The target's disk has 4 KiB sectors, on which an ext4 with 1 KiB blocks cannot be mounted.
+  @Test
+  void modifiedCopiesAreNotUsedAndAnotherSectorSizeIsInspected() throws Exception {
+    try (var guest = LvmGuest.boot(folder, 100, 100)) {
+      guest.rig.loadLoop();
+      guest.shell(
+          """
+          lvcreate -q -T -L 60M --poolmetadatasize 4M -V 16M -n data vg/pool
+          mkfs.ext4 -q -b 1024 /dev/vg/data
+          disk=$(losetup --find --show --sector-size 4096 --offset 1048576 %s)
+          echo 'devices { filter=["a|/dev/ubda|", "a|/dev/loop0|", "r|.*|"] }' >/run/lvm-system/lvmlocal.conf
+          pvcreate -q $disk; vgcreate -q far $disk
+          lvcreate -q -T -L 60M --poolmetadatasize 4M far/pool
+          """,
+          guest.rig.disk(1));
+      var far = new ContractSite.OfLvm(guest, "far");
+      snapshot(guest, "one");
+      var first = copy(guest, "one", Progress.none());
+      assertThat(first.warnings()).singleElement().asString().contains("512-byte", "4096-byte");
+      var inspection =
+          new InspectionRequest(
+              first.volume(), true, List.of("/lost+found"), Map.of(), List.of(), null);
+      assertThat(guest.system.inspect(inspection, Progress.none()).verdict())
+          .isEqualTo(Inspection.Verdict.PASSED);
+      assertThat(guest.output("losetup --all")).hasLineCount(1);
+      assertThat(guest.system.unmodifiedExtents(guest.uuid("one")))
+          .isEqualTo(guest.system.delta(guest.uuid("one"), null).written());
+
+      // The copy owns this block, so the write changes no mapping.
+      far.write(
+          guest.system.outline().volume(first.volume()).orElseThrow(),
+          new Extent(0, 65536),
+          (byte) 1);
+      snapshot(guest, "two");
+      assertThatThrownBy(() -> copy(guest, "two", new DriverContract.StopDuring("copy")))
+          .isInstanceOf(StorageFailure.Cancelled.class);
+      var stopped = guest.system.outline();
+      assertThat(stopped.volume(first.volume()).orElseThrow().tags()).contains(OwnTags.DIVERGED);
+
+      // The source has a hole here.
+      far.write(stopped.volume("far/far-two").orElseThrow(), new Extent(14 * MIB, 65536), (byte) 2);
+      var second = copy(guest, "two", Progress.none());
+      assertThat(second.base()).isEmpty();
+      assertThat(second.warnings()).anyMatch(warning -> warning.contains("started over"));
+      expectSame(guest, "two", second);
+    }
+  }
+
   /// From LVM into a pool of Lumeo's own, and from there to LVM: what the one tells the other
   /// understands.
   private void expectSameInAPoolOfOurOwn(LvmGuest guest) throws IOException, StorageFailure {
@@ -160,7 +211,7 @@ class SnapshotCopiesIT {
 
     @Override
     public void report(String what, long nowDone, long total) {
-      done = nowDone;
+      done = what.equals("copy") ? nowDone : 0;
     }
 
     @Override

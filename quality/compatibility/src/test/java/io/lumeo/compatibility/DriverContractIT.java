@@ -1,0 +1,161 @@
+package io.lumeo.compatibility;
+
+import io.lumeo.ceph.CephDriver;
+import io.lumeo.cluster.driver.ClusterDriver;
+import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.nbd.NbdClient;
+import io.lumeo.pools.OpenPool;
+import io.lumeo.pools.PoolAccess;
+import io.lumeo.pools.PoolSystem;
+import io.lumeo.pools.Serving;
+import io.lumeo.rest.client.DirectoryPool;
+import io.lumeo.rest.client.ServerClient;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.VolumeInspector;
+import io.lumeo.testing.CephRig;
+import io.lumeo.testing.InMemory;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.SeededTest;
+import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.Volumes;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Runs the [DriverContract] with every driver as the source and as the target.
+@Tag("copies")
+@Tag("pools")
+@Tag("lvm")
+@Tag("driver")
+@Tag("ceph")
+class DriverContractIT {
+  @TempDir(factory = InMemory.class)
+  Path directory;
+
+  @SeededTest(seeds = 2, nightly = 30)
+  void pools(Random random) throws Exception {
+    try (var first = newPool("first", 64 << 10);
+        var second = newPool("second", 256 << 10)) {
+      runBothWays(site("first", first), site("second", second), random, 3);
+    }
+  }
+
+  @SeededTest(seeds = 1, nightly = 3)
+  void servedPool(Random random) throws Exception {
+    newPool("served", 64 << 10).close();
+    var served = directory.resolve("served");
+    try (var _ = LumeoUp.in(served);
+        var other = newPool("other", 64 << 10)) {
+      var system =
+          new DirectoryPool(
+              "served",
+              served,
+              VolumeInspector.NONE,
+              directory.resolve("state"),
+              InstantSource.system(),
+              new Random());
+      var site =
+          new ContractSite.OfDevices(system, ServerClient.find(served).orElseThrow()::open, true);
+      runBothWays(site, site("other", other), random, 1);
+    }
+  }
+
+  @SeededTest(seeds = 1, nightly = 5)
+  void lvm(Random random) throws Exception {
+    try (var guest = LvmGuest.boot(directory, 200, 200)) {
+      guest.shell(
+          """
+          pvcreate -q %1$s; vgcreate -q far %1$s
+          lvcreate -q -T -L 120M --poolmetadatasize 8M vg/pool
+          lvcreate -q -T -L 120M --poolmetadatasize 8M --chunksize 128k far/pool
+          """,
+          guest.rig.disk(1));
+      new DriverContract(
+              new ContractSite.OfLvm(guest, "vg"), new ContractSite.OfLvm(guest, "far"), random)
+          .run(1);
+    }
+  }
+
+  @SeededTest(seeds = 1, nightly = 5)
+  void cluster(Random random) throws Exception {
+    try (var cluster = InProcessCluster.start(directory.resolve("c"), 1, 3, 1);
+        var other = newPool("other", 64 << 10)) {
+      var options = Map.of("credentials", cluster.credentials().toString());
+      var system =
+          new ClusterDriver()
+              .open(
+                  "fs",
+                  options,
+                  directory.resolve("state"),
+                  InstantSource.system(),
+                  VolumeInspector.NONE);
+      var socket = UnixDomainSocketAddress.of(cluster.nbdSocket(1));
+      runBothWays(
+          new ContractSite.OfDevices(system, name -> NbdClient.connect(socket, name), true),
+          site("other", other),
+          random,
+          1);
+    }
+  }
+
+  @Nightly
+  @SeededTest(seeds = 1, nightly = 2)
+  void ceph(Random random) throws Exception {
+    try (var rig = CephRig.start(directory.resolve("c"), CephRig.Release.INSTALLED);
+        var other = newPool("other", 64 << 10)) {
+      var system =
+          CephDriver.on(
+              rig.commands(),
+              "ceph",
+              rig.options(),
+              directory.resolve("state"),
+              InstantSource.system(),
+              VolumeInspector.NONE);
+      runBothWays(
+          new ContractSite.OfCeph(rig, system, directory.resolve("export")),
+          site("other", other),
+          random,
+          2);
+    }
+  }
+
+  private static void runBothWays(ContractSite one, ContractSite other, Random random, int rounds)
+      throws StorageFailure {
+    new DriverContract(one, other, random).run(rounds);
+    new DriverContract(other, one, random).run(rounds);
+  }
+
+  private Volumes newPool(String name, int blockBytes) throws IOException {
+    return Volumes.create(
+        PoolFiles.in(Files.createDirectory(directory.resolve(name))),
+        new Volumes.Format(blockBytes, 256 << 20, 8 << 20, PoolOptions.DEFAULT));
+  }
+
+  private ContractSite site(String name, Volumes volumes) {
+    var access =
+        new PoolAccess() {
+          @Override
+          public OpenPool connect() {
+            return new OpenPool(volumes, Serving.NOBODY).lend();
+          }
+
+          @Override
+          public List<String> options() {
+            return List.of("--dir", directory.resolve(name).toString());
+          }
+        };
+    return new ContractSite.OfDevices(
+        new PoolSystem(
+            name, access, directory.resolve("state"), InstantSource.system(), new Random()),
+        volumes::open,
+        false);
+  }
+}
