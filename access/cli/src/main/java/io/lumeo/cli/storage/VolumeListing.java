@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -122,6 +123,10 @@ final class VolumeListing {
   }
 
   private static @Nullable String whyUnwritable(Pool pool) {
+    var options = pool.options();
+    if (options != null && Objects.equals(options.readOnly(), true)) {
+      return null; // its owner has chosen that
+    }
     var full = "is full: writes that need new space wait or fail";
     return switch (pool.health().state()) {
       case OUT_OF_SPACE -> full;

@@ -1,5 +1,6 @@
 package io.lumeo.reports;
 
+import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.alerts.Thresholds;
 import io.lumeo.storage.Inventory;
@@ -74,6 +75,12 @@ public record HostReport(
   /// The same without its volumes.
   public HostReport withoutVolumes() {
     return new HostReport(name, isReachable, seenAt, pools, List.of(), policies, warnings, notes);
+  }
+
+  boolean isHealthy() {
+    return isReachable
+        && pools.stream().allMatch(pool -> pool.status() == Status.OK)
+        && volumes.stream().allMatch(volume -> volume.status() == Status.OK);
   }
 
   private static PoolReport pool(

@@ -116,6 +116,14 @@ final class ReportLayout {
         .map(pool ->
             new Text(
                 "No alert is raised, but %s is out of space.".formatted(pool.name()), Style.BAD))
+        .or(() ->
+            data.hosts().stream()
+                .filter(host -> !host.isHealthy())
+                .findFirst()
+                .map(host ->
+                    new Text(
+                        "No alert is raised, but %s is not healthy.".formatted(host.name()),
+                        Style.BAD)))
         .orElseGet(() -> new Text("Nothing needs a person.", Style.GOOD));
   }
 

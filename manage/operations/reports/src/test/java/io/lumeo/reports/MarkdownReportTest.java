@@ -110,6 +110,14 @@ class MarkdownReportTest {
   }
 
   @Test
+  void aDegradedPoolNeedsAPersonBeforeItsAlertIsRaised() {
+    var degraded = Records.with(pool("new", 10, 0, growth(List.of())), "status", Status.WARNING);
+    assertThat(reportOf(degraded))
+        .contains("is not healthy")
+        .doesNotContain("Nothing needs a person");
+  }
+
+  @Test
   void aFullPoolNeedsAPersonBeforeItsAlertIsRaised() {
     assertThat(reportOf(pool("new", 100, 0, growth(List.of()))))
         .contains("No alert is raised, but new is out of space.")

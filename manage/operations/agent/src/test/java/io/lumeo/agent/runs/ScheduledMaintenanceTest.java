@@ -338,7 +338,7 @@ class ScheduledMaintenanceTest {
     untilVerification(configuration);
     stopping = true;
     upkeep().round(terms(configuration), configuration.trim());
-    assertThat(lastVerification().detail()).contains("the inspection was stopped");
+    assertThat(lastVerification().detail()).contains("was interrupted and has no result");
     assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.INTERRUPTED);
 
     stopping = false;
