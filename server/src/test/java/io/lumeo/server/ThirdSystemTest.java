@@ -303,6 +303,10 @@ class ThirdSystemTest {
     assertThat(api.ask("GET", RACK + "/snapshots/monday", ""))
         .containsEntry("held", List.of("copy-to-own"));
     assertThat(api.list("/audit?verb=snapshot.copy&result=done&actor=owner")).hasSize(1);
+
+    var compare = RACK + "/snapshots/monday/compare";
+    assertThat(as("operator", compare, own).statusCode()).isEqualTo(403);
+    assertThat(api.ask("POST", compare, own)).containsEntry("result", "done");
   }
 
   @Test

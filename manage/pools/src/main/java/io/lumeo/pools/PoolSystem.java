@@ -232,10 +232,14 @@ public final class PoolSystem implements StorageSystem {
   @Override
   public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
     return with(pool -> {
+      var volume = PoolGuards.volume(look(pool), snapshot);
+      if (!volume.isSnapshot()) {
+        return List.of();
+      }
       var found = new ArrayList<Extent>();
       pool.volumes()
           .inherited(
-              PoolGuards.volume(look(pool), snapshot).name(),
+              volume.name(),
               (offset, lengthBytes, _) -> {
                 found.add(new Extent(offset, lengthBytes));
                 return found.size() < MAX_UNMODIFIED_EXTENTS;

@@ -166,6 +166,10 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
       throws StorageFailure, IOException {
     checkWithinReach(from);
     checkWithinReach(to.host());
+    if (named.pool().equals(to.pool().uuid())) {
+      throw new Refused(
+          "%s is in that pool itself; name the pool that holds its copies".formatted(name));
+    }
     var origin = named.isSnapshot() ? SnapshotCopier.originOf(named) : named.uuid();
     var comparer = new CopyComparer(from.system(), to.host().system(), applier());
     return recorded(
