@@ -80,7 +80,9 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   private static Stream<Volume> wholeCopies(CopyTarget there) {
     return VolumeSelection.snapshotVolumes(there.inventory())
         .filter(copy ->
-            copy.pool().equals(there.pool().uuid()) && OwnTags.copiedIn(copy.tags()).isPresent());
+            copy.pool().equals(there.pool().uuid())
+                && copy.readOnly()
+                && OwnTags.copiedIn(copy.tags()).isPresent());
   }
 
   /// The snapshots of a policy's runs.

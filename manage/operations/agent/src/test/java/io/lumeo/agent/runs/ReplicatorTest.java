@@ -431,4 +431,23 @@ class ReplicatorTest {
       }
     }
   }
+
+  @Test
+  void aCopyThatWasMadeWritableIsReleasedAndCopiedAgain() throws Exception {
+    protect();
+    place.time.pass(Duration.ofDays(1));
+    protect();
+    copy();
+    var used = backup.contents().volumes().getFirst().uuid();
+    backup.setReadOnly(used, false);
+
+    protect();
+    copy();
+
+    assertThat(backup.contents().volumes())
+        .hasSize(2)
+        .filteredOn(copy -> !OwnTags.isOfPolicy(copy.tags()))
+        .extracting(Volume::uuid)
+        .containsExactly(used);
+  }
 }
