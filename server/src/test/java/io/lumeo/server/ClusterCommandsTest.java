@@ -282,7 +282,7 @@ class ClusterCommandsTest {
       assertThat(cluster.lumeo("volume list")).contains("may be old").containsPattern("db +volume");
       assertThat(cluster.lumeo("client list")).contains("may be old", "empty");
       assertThat(cluster.run("doctor").output())
-          .contains("CRITICAL", "no master has a majority", "Start the masters");
+          .contains("CRITICAL", "no master has a majority", "Start any masters that are stopped");
     } finally {
       for (var master : others) {
         cluster.nodes().start(master);
