@@ -1,6 +1,5 @@
 package io.lumeo.copies;
 
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -10,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Compares existing copies with their source snapshots in full, which also finds damage on the
-/// disks. A copy that differs is tagged [OwnTags#DIVERGED]; one that is equal loses that tag.
+/// disks. A copy that differs is tagged as diverged; one that is equal loses that tag.
 ///
 /// Safe for use by several threads, for different volumes.
 public record CopyComparer(
