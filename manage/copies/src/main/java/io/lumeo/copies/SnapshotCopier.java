@@ -265,7 +265,7 @@ public final class SnapshotCopier {
     }
 
     private Optional<Copied> verifyExisting(CopyPair pair) throws StorageFailure {
-      if (!verifier.stillMatches(pair)) {
+      if (!stillMatches(pair)) {
         if (isCopyOf(pair.copy(), request.snapshot())) {
           reject(target, pair);
         } else {
@@ -292,7 +292,7 @@ public final class SnapshotCopier {
       // Not earlier: a refused copy would leave the hold.
       hold(snapshot, request.holder());
       // After cloning, or a write to the base between the check and the clone would go unnoticed.
-      if (proposal.base().isPresent() && !verifier.stillMatches(proposal.base().get())) {
+      if (proposal.base().isPresent() && !stillMatches(proposal.base().get())) {
         applier.complete(target, new Change.Purge(copy));
         reject(target, proposal.base().get());
         return Optional.empty();
@@ -313,7 +313,11 @@ public final class SnapshotCopier {
       warnings.addAll(sectors.warnings());
       if (proposal.begun().isPresent()) {
         var begun = proposal.begun().get();
-        request = Records.with(request, "name", begun.name()); // also if it must start over
+        // Keep the name if it must start over. A policy's tags record the requested name, and a
+        // copy with another one would count as renamed.
+        if (!OwnTags.isOfPolicy(request.tags())) {
+          request = Records.with(request, "name", begun.name());
+        }
         return begun.uuid();
       }
       room.check(proposal.delta().written());
@@ -344,6 +348,15 @@ public final class SnapshotCopier {
           "the incomplete copy %s had been modified, so the copy started over"
               .formatted(copy.name()));
       return Optional.empty();
+    }
+
+    /// Checks a pair in the direction in which it was copied. On the way back, it is the source
+    /// whose size may have been rounded up.
+    private boolean stillMatches(CopyPair pair) throws StorageFailure {
+      return isCopyOf(pair.copy(), pair.snapshot().uuid())
+          ? verifier.stillMatches(pair)
+          : new CopyVerifier(target, source, progress)
+              .stillMatches(new CopyPair(pair.copy(), pair.snapshot()));
     }
 
     private void reject(StorageSystem systemOfCopy, CopyPair pair) throws StorageFailure {

@@ -282,20 +282,7 @@ class SnapshotCopierTest {
   @ValueSource(booleans = {false, true})
   void anIncompleteCopyThatWasWrittenToStartsOver(boolean sealed) throws StorageFailure {
     var monday = snapshot("monday");
-    var left =
-        apply(
-                there,
-                new Change.BeginCopy(
-                    request(monday).pool(),
-                    "left",
-                    10 * GIB,
-                    null,
-                    monday.uuid(),
-                    home,
-                    now,
-                    new TreeSet<>()))
-            .volumes()
-            .getFirst();
+    var left = incompleteCopy(monday, 10 * GIB);
     there.overwrite(left, new Extent(5 * MIB, 64 * KIB));
     if (sealed) {
       change(there, new Change.SealCopy(left));
@@ -306,6 +293,45 @@ class SnapshotCopierTest {
     assertThat(copied.warnings()).singleElement().asString().contains("started over");
     assertThat(here.holdsSame(monday.uuid(), there, copied.volume())).isTrue();
     assertThat(there.contents().volumes()).extracting(Volume::name).containsExactly("left");
+  }
+
+  @Test
+  void aCopyOfAPolicyStartsOverUnderTheNameInItsTags() throws StorageFailure {
+    var monday = snapshot("monday");
+    there.overwrite(incompleteCopy(monday, 10 * GIB), new Extent(5 * MIB, 64 * KIB));
+    var tags = new TreeSet<>(List.of("lumeo.policy=p", "lumeo.name=home-monday"));
+
+    var copied = copier.copy(Records.with(request(monday), "tags", tags), Progress.none());
+
+    assertThat(copied.name()).isEqualTo("home-monday");
+  }
+
+  @Test
+  void aCopyWhoseSizeWasRoundedUpStillMatchesOnTheWayBack() throws StorageFailure {
+    var monday = snapshot("monday");
+    incompleteCopy(monday, 10 * GIB + 2 * MIB);
+    var back =
+        new CopyRequest(copy(monday).volume(), monday.pool(), "back", new TreeSet<>(), "here");
+
+    var copied =
+        new SnapshotCopier(there, here, SnapshotCopierTest::apply).copy(back, Progress.none());
+
+    assertThat(copied.warnings()).isEmpty();
+    assertThat(copied.volume()).isEqualTo(monday.uuid());
+  }
+
+  private String incompleteCopy(Volume snapshot, long sizeBytes) throws StorageFailure {
+    var begin =
+        new Change.BeginCopy(
+            request(snapshot).pool(),
+            "left",
+            sizeBytes,
+            null,
+            snapshot.uuid(),
+            home,
+            now,
+            new TreeSet<>());
+    return apply(there, begin).volumes().getFirst();
   }
 
   @Test
