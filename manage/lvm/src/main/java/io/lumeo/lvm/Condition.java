@@ -60,6 +60,10 @@ sealed interface Condition {
 
   record Gone(String volume, String name) implements Condition {}
 
+  /// No volume has this UUID of LVM's. Unlike [Gone], it holds although a replacement has taken
+  /// over the [identity][VolumeIdentities].
+  record Removed(String lvmUuid, String name) implements Condition {}
+
   record Sized(String volume, String name, long bytes) implements Condition {}
 
   record MetadataSized(String pool, String name, long bytes) implements Condition {}
@@ -145,6 +149,7 @@ sealed interface Condition {
       case Present c -> lvm.volume(c.group(), c.name()).isPresent();
       case NameFree c -> is(lvm.group(c.group()), g -> g.volume(c.name()).isEmpty());
       case Named c -> is(lvm.volume(c.volume()), v -> v.name().equals(c.name()));
+      case Removed c -> lvm.volumes().noneMatch(v -> v.lvmUuid().equals(c.lvmUuid()));
       case Gone c -> lvm.volume(c.volume()).isEmpty();
       case Sized c -> is(lvm.volume(c.volume()), v -> v.sizeBytes() >= c.bytes());
       case MetadataSized c -> is(lvm.volume(c.pool()), v -> v.metadataBytes() >= c.bytes());
@@ -192,6 +197,7 @@ sealed interface Condition {
       case Present c -> "%s is there".formatted(c.name());
       case NameFree c -> "no volume is called %s".formatted(c.name());
       case Named c -> "%s is the volume %s".formatted(c.name(), c.volume());
+      case Removed c -> "%s is gone".formatted(c.name());
       case Gone c -> "%s is gone".formatted(c.name());
       case Sized c -> "%s is at least %s".formatted(c.name(), Words.bytes(c.bytes()));
       case MetadataSized c ->

@@ -35,6 +35,7 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
           "%s is a read-only snapshot, and its content must not change; make a clone of it instead"
               .formatted(volume.fullName()));
     }
+    checkNoLeftoverReplacement(volume);
     Guards.storeIsIntact(snapshot);
     Guards.poolAllowsDeletionOf(context, volume);
     Guards.notInUse(snapshot);
@@ -65,6 +66,18 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
   private static boolean isMerged(VolumeRow volume, VolumeRow snapshot, RollBack change) {
     return snapshot.origin().equals(volume.name())
         && (!snapshot.isThin() || !change.keepSnapshot() || volume.open().isYes());
+  }
+
+  /// The replacement of an interrupted rollback would take over the volume's identity.
+  private void checkNoLeftoverReplacement(VolumeRow volume) throws Refused {
+    for (var other : context.group().volumes()) {
+      if (!other.uuid().equals(volume.uuid())
+          && other.tags().contains(OwnTags.identity(volume.uuid()))) {
+        throw new Refused(
+            "%s is left from an interrupted rollback; undo that plan first, or remove the leftover with lvremove"
+                .formatted(other.fullName()));
+      }
+    }
   }
 
   private void checkNoDependents(VolumeRow removed) throws Refused {
@@ -161,7 +174,7 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
             Step.of(
                     "discard the current content of %s".formatted(name),
                     LvmCommand.of("lvremove", "-y", name),
-                    replaced)
+                    new Condition.Removed(volume.lvmUuid(), name))
                 .requiring(
                     named,
                     context.made(temporary, Condition.Kind.THIN),

@@ -772,6 +772,38 @@ class PlansTest {
   }
 
   @Test
+  void aSecondRollbackIsRefusedUntilTheInterruptedOneIsUndone() throws StorageFailure {
+    host.pool("pool", 200);
+    var home = host.thin("home", "pool", 100);
+    var monday = host.thin("monday", "pool", 100).tagged(OwnTags.MANAGED).of("home");
+    breakBefore("-y", new Change.RollBack(home.uuid, monday.uuid, true, null));
+    var again = new Change.RollBack(home.uuid, monday.uuid, true, "safety");
+
+    assertThatThrownBy(() -> apply(again)).hasMessageContaining("interrupted rollback");
+    assertThat(host.named("home")).isSameAs(home);
+
+    system.undo(system.unfinished().getFirst(), Progress.none());
+    apply(again);
+    assertThat(host.named("home")).isNotSameAs(home);
+  }
+
+  @Test
+  void theSafetySnapshotSurvivesIfACrashedRollbackIsCompletedByHand() throws StorageFailure {
+    host.pool("pool", 200);
+    var home = host.thin("home", "pool", 100);
+    var monday = host.thin("monday", "pool", 100).tagged(OwnTags.MANAGED).of("home");
+    breakBefore("-y", new Change.RollBack(home.uuid, monday.uuid, true, "safety"));
+    host.volumes.remove(home.uuid); // lvremove has outlived the process
+    List.copyOf(host.volumes.values()).getLast().called("home");
+
+    var outcome = system.finish(system.unfinished().getFirst(), Progress.none());
+
+    assertThat(host.find("safety")).isPresent();
+    assertThat(outcome.result()).isEqualTo(Result.DONE);
+    assertThat(host.named("home").skip).isFalse();
+  }
+
+  @Test
   void aHalfDonePlanThatCannotBeTakenBackIsOnlyFinished() throws StorageFailure {
     var data = host.thick("data", 10).with("ext4", "/srv");
     breakBefore("resize2fs", extend(data, 80));

@@ -93,11 +93,18 @@ public final class PlanExecution<S> {
         Result.UNDONE, taken.isEmpty() ? "nothing of it had been done" : "it was taken back");
   }
 
-  /// Checks the system for the result of interrupted steps.
+  /// Checks the system for the result of interrupted steps. After the commit point of a rollback,
+  /// an administrator may have done the next steps by hand to get the volume back.
   private void recognise() throws StorageFailure {
     system.look();
     for (int i = 0; i < stepCount(); i++) {
-      if (is(i, State.BEGUN) && system.isDone(step(i))) {
+      boolean followsCommit =
+          i > 0
+              && is(i - 1, State.DONE)
+              && !is(i, State.DONE)
+              && isRollback()
+              && !wouldOverwriteWhatIsNewer();
+      if ((is(i, State.BEGUN) || followsCommit) && system.isDone(step(i))) {
         note(i, State.DONE);
       }
     }
@@ -116,8 +123,11 @@ public final class PlanExecution<S> {
   /// Whether a rollback is still pending, so that all steps so far can be undone. Its safety
   /// snapshot is as old as the plan, and lacks later writes.
   private boolean wouldOverwriteWhatIsNewer() {
-    return entry.draft().plan().change() instanceof Change.RollBack
-        && effective().stream().allMatch(i -> system.canBeTakenBack(step(i)));
+    return isRollback() && effective().stream().allMatch(i -> system.canBeTakenBack(step(i)));
+  }
+
+  private boolean isRollback() {
+    return entry.draft().plan().change() instanceof Change.RollBack;
   }
 
   private void removeWhatIsHalfMade() throws StorageFailure {
