@@ -203,8 +203,41 @@ public final class LvmSystem implements StorageSystem {
 
   @Override
   public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
-    return new ThinDelta(host, metadataSnapshots, openParts)
-        .between(context(snapshot, newId()), snapshot, base);
+    var thin = new ThinDelta(host, metadataSnapshots, openParts);
+    return withActivePool(snapshot, context -> thin.between(context, snapshot, base));
+  }
+
+  /// This serves read-only requests, which must not activate a pool.
+  @Override
+  public Delta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageFailure {
+    var pool = inactivePool(context(snapshot, newId()), snapshot);
+    if (pool.isPresent()) {
+      throw new Refused("%s is inactive; activate it first".formatted(pool.get().fullName()));
+    }
+    return StorageSystem.super.delta(snapshot, base, begin, limit);
+  }
+
+  private static Optional<VolumeRow> inactivePool(PlanContext context, String volume)
+      throws StorageFailure {
+    return context.group().volume(context.volume(volume).pool()).filter(pool -> !pool.active());
+  }
+
+  @FunctionalInterface
+  private interface MetadataQuery<T> {
+    T run(PlanContext context) throws StorageFailure;
+  }
+
+  /// The metadata of an inactive pool have no device. Opening one of its volumes activates the pool
+  /// until that is closed.
+  private <T> T withActivePool(String volume, MetadataQuery<T> query) throws StorageFailure {
+    var context = context(volume, newId());
+    if (inactivePool(context, volume).isEmpty()) {
+      return query.run(context);
+    }
+    try (var _ = open(volume, List.of(), false)) {
+      return query.run(context(volume, newId()));
+    }
   }
 
   /// LVM requires the devices of a group to have one sector size, unless it is told otherwise.
@@ -226,8 +259,8 @@ public final class LvmSystem implements StorageSystem {
 
   @Override
   public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
-    return new ThinDelta(host, metadataSnapshots, openParts)
-        .inherited(context(snapshot, newId()), snapshot);
+    var thin = new ThinDelta(host, metadataSnapshots, openParts);
+    return withActivePool(snapshot, context -> thin.inherited(context, snapshot));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
 import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.DeferredInterrupt;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StateFiles;
@@ -50,12 +51,49 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
       if (inactive.isPresent()) {
         activation.set(inactive.get(), true);
       }
-      DeviceParts.create(host, name, device, parts, writable);
+      if (inactive.isEmpty() && !writable) {
+        createOnActive(name, device, parts);
+      } else {
+        DeviceParts.create(host, name, device, parts, writable);
+      }
       return new DeviceParts(host, name, Extent.sum(parts), cleanup);
     } catch (StorageFailure e) {
       // If the clean-up fails too, that is suppressed: the marker stays for whoever comes next.
       try (cleanup) {
         throw e;
+      }
+    }
+  }
+
+  /// The device mapper cannot map a volume that is mounted, but it can map a loop device on it.
+  /// Direct I/O bypasses the buffers that the file system has changed in memory.
+  private void createOnActive(String name, String device, List<Extent> parts)
+      throws StorageFailure {
+    try {
+      DeviceParts.create(host, name, device, parts, false);
+    } catch (StorageFailure.CommandFailed direct) {
+      try (var _ = DeferredInterrupt.begin()) {
+        var sectorBytes = host.expectSuccess(Command.of("blockdev", "--getss", device)).strip();
+        var loop =
+            host.expectSuccess(
+                    Command.of(
+                        "losetup",
+                        "--find",
+                        "--show",
+                        "--read-only",
+                        "--direct-io=on",
+                        "--sector-size",
+                        sectorBytes,
+                        device))
+                .strip();
+        // The kernel defers the detachment until the mapping is removed.
+        try (DeviceParts.Cleanup _ =
+            () -> host.expectSuccess(Command.of("losetup", "--detach", loop))) {
+          DeviceParts.create(host, name, loop, parts, false);
+        }
+      } catch (StorageFailure.CommandFailed throughLoop) {
+        direct.addSuppressed(throughLoop);
+        throw direct;
       }
     }
   }

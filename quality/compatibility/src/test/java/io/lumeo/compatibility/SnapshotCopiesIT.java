@@ -102,6 +102,38 @@ class SnapshotCopiesIT {
     }
   }
 
+  @Test
+  void anInactivePoolAndAMountedBaseCanBeVerified() throws IOException, StorageFailure {
+    try (var guest = LvmGuest.boot(folder, 200)) {
+      guest.rig.loadLoop();
+      guest.shell(
+          """
+          lvcreate -q -T -L 32M -V 8M -n data vg/pool
+          lvcreate -q -T -L 32M vg/backup
+          lvchange -an vg/backup
+          mkfs.ext4 -q /dev/vg/data
+          lvcreate -q -s -pr -n one vg/data
+          lvcreate -q -s -pr -n two vg/data
+          """);
+      var copier =
+          new SnapshotCopier(guest.system, guest.system, (_, change) -> guest.apply(change));
+      var pool = guest.uuid("backup");
+      copier.copy(new CopyRequest(guest.uuid("one"), pool, "base", none(), "b"), Progress.none());
+      assertThatThrownBy(() -> guest.system.delta(guest.uuid("base"), null, 0, 1))
+          .hasMessageContaining("vg/backup is inactive");
+      assertThat(guest.output("dmsetup ls")).doesNotContain("vg-backup");
+      guest.shell("lvchange -ay -K vg/base; mkdir /run/base; mount -o ro /dev/vg/base /run/base");
+
+      var copied =
+          copier.copy(
+              new CopyRequest(guest.uuid("two"), pool, "next", none(), "b"), Progress.none());
+
+      assertThat(copied.base()).contains("one");
+      assertThat(copied.warnings()).isEmpty();
+      guest.shell("umount /run/base; lvchange -an vg/base");
+    }
+  }
+
   /// The target's disk has 4 KiB sectors, on which an ext4 with 1 KiB blocks cannot be mounted.
   @Test
   void modifiedCopiesAreNotUsedAndAnotherSectorSizeIsInspected() throws Exception {
