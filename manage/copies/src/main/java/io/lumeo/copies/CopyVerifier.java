@@ -3,8 +3,10 @@ package io.lumeo.copies;
 import static io.lumeo.storage.Extent.subtract;
 import static io.lumeo.storage.Extent.union;
 
+import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.Sha256;
 import io.lumeo.storage.StorageFailure;
@@ -16,6 +18,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 
 /// Compares copies with their source snapshots by checksums that each system computes itself.
 ///
@@ -37,7 +40,7 @@ record CopyVerifier(StorageSystem source, StorageSystem target, Progress progres
       throws StorageFailure {
     var snapshot = pair.snapshot();
     var copy = pair.copy();
-    if (copy.sizeBytes() < snapshot.sizeBytes()) {
+    if (!sizesMatch(pair)) {
       return false;
     }
     int sectorBytes = target.sectorBytes(copy.pool());
@@ -45,10 +48,7 @@ record CopyVerifier(StorageSystem source, StorageSystem target, Progress progres
         source
             .delta(snapshot.uuid(), base.map(it -> it.snapshot().uuid()).orElse(null))
             .alignedTo(sectorBytes, snapshot.sizeBytes());
-    var there =
-        target
-            .delta(copy.uuid(), base.map(it -> it.copy().uuid()).orElse(null))
-            .alignedTo(sectorBytes, copy.sizeBytes());
+    var there = changesOf(copy, base).alignedTo(sectorBytes, copy.sizeBytes());
 
     // Where only the copy has changed, as in the rest of a larger block, it must equal its base.
     var onlyThere =
@@ -58,6 +58,27 @@ record CopyVerifier(StorageSystem source, StorageSystem target, Progress progres
     return checksumsMatch(source, snapshot, copy, subtract(here.written(), unmodified))
         && (base.isEmpty() || checksumsMatch(target, base.get().copy(), copy, asBase))
         && ZeroCheck.readsAsZeroes(target, copy.uuid(), subtract(zeroes, unmodified));
+  }
+
+  /// A copy may be rounded up by less than one allocation unit of its pool or volume group.
+  private boolean sizesMatch(CopyPair pair) throws StorageFailure {
+    long excessBytes = pair.copy().sizeBytes() - pair.snapshot().sizeBytes();
+    if (excessBytes <= 0) {
+      return excessBytes == 0;
+    }
+    var there = target.outline();
+    var pool = there.pool(pair.copy().pool());
+    return Stream.concat(pool.stream(), pool.map(Pool::parent).flatMap(there::pool).stream())
+        .anyMatch(level -> excessBytes < level.unitBytes());
+  }
+
+  private Delta changesOf(Volume copy, Optional<CopyPair> base) throws StorageFailure {
+    try {
+      return target.delta(copy.uuid(), base.map(it -> it.copy().uuid()).orElse(null));
+    } catch (StorageFailure.Refused _) {
+      // LVM refuses while its metadata is nearly full. Reading everything gives the same proof.
+      return new Delta(List.of(new Extent(0, copy.sizeBytes())), List.of());
+    }
   }
 
   /// Whether a pair that was equal when the copy was completed still is. Finds every write and

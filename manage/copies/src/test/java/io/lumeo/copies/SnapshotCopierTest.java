@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.storage.Change;
+import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
+import io.lumeo.storage.ForwardingSystem;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
@@ -258,6 +260,47 @@ class SnapshotCopierTest {
 
     assertThat(again.unchanged()).isFalse();
     assertThat(here.holdsSame(monday.uuid(), there, again.volume())).isTrue();
+  }
+
+  @Test
+  void anIncompleteCopyThatWasExtendedStartsOver() throws StorageFailure {
+    var monday = snapshot("monday");
+    change(
+        there,
+        new Change.BeginCopy(
+            request(monday).pool(),
+            "left",
+            11 * GIB,
+            null,
+            monday.uuid(),
+            home,
+            now,
+            new TreeSet<>()));
+
+    copy(monday);
+
+    assertThat(there.contents().volumes()).extracting(Volume::sizeBytes).containsExactly(10 * GIB);
+  }
+
+  @Test
+  void aTargetThatCannotCompareItsMappingsIsReadInFull() throws StorageFailure {
+    home = here.thinVolume("thin", "small", 2 * MIB);
+    copy(snapshot("monday"));
+    var refusing =
+        new ForwardingSystem(there) {
+          @Override
+          public Delta delta(String snapshot, String base) throws StorageFailure {
+            throw new Refused("the metadata is nearly full");
+          }
+        };
+    copier = new SnapshotCopier(here, refusing, SnapshotCopierTest::apply);
+    here.overwrite(home, new Extent(0, MIB));
+
+    var tuesday = copy(snapshot("tuesday"));
+    assertThat(tuesday.base()).contains("monday");
+
+    there.overwrite(tuesday.volume(), new Extent(MIB, 64 * KIB));
+    assertThat(copy(snapshot("wednesday")).base()).contains("monday");
   }
 
   @Test
