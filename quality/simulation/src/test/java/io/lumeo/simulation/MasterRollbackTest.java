@@ -10,13 +10,17 @@ import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Request;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 
 /// Masters whose directories are replaced by earlier copies.
 class MasterRollbackTest {
@@ -99,6 +103,45 @@ class MasterRollbackTest {
 
     assertThat(it.status().haltReason()).contains(Attention.ROLLED_BACK.line("datanode-1"));
     assertThat(deletions).isEmpty();
+  }
+
+  /// Masters that are resumed with their memory find that a datanode process which they trust has
+  /// gone on without them. Its heartbeat arrives before the periodic comparison ends.
+  @SeededTest(seeds = 3, nightly = 100)
+  void anEarlierComparisonDoesNotPermitDeletingNewReplicas(Random random) throws IOException {
+    var it = new Scenario(random);
+    var cluster = it.cluster;
+    it.detach();
+    cluster.run(seconds(5));
+    var compared = new CompletableFuture<Done>();
+    var deletions = new ArrayList<Request<?>>();
+    cluster.intercept((from, _, request, service) -> {
+      if (request instanceof DatanodeRequest.Delete) {
+        deletions.add(request);
+      }
+      return request instanceof DatanodeRequest.CheckHistory
+          ? compared.thenCompose(_ -> service.handle(from, request).thenApply(Record.class::cast))
+          : service.handle(from, request);
+    });
+
+    long lost = cluster.state().lastDecision() + 1;
+    var master = new Peer(Peer.Role.MASTER, cluster.leader());
+    var moved = it.extent(0);
+    var target =
+        cluster.names(Peer.Role.DATANODE).stream()
+            .filter(node -> !moved.current().contains(node))
+            .findFirst()
+            .orElseThrow();
+    var datanode = cluster.datanode(target);
+    var newReplica = new DatanodeRequest.Prepare(List.of(DatanodeRig.first(moved.pid(), lost)));
+    cluster.await(datanode.handle(master, newReplica));
+    cluster.await(datanode.handle(master, new DatanodeRequest.CheckHistory(target, lost)));
+    cluster.run(seconds(2));
+    compared.complete(Done.DONE);
+    cluster.run(seconds(5));
+
+    assertThat(deletions).isEmpty();
+    assertThat(it.status().haltReason()).contains(Attention.ROLLED_BACK.line(target));
   }
 
   @SeededTest(seeds = 3, nightly = 100)

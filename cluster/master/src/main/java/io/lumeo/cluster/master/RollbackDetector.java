@@ -56,12 +56,21 @@ final class RollbackDetector {
     term.every(term.timings().heartbeat().multipliedBy(2), this::compareAll);
   }
 
-  /// Succeeds once this process of a datanode is known to have seen nothing later than the state.
+  /// Succeeds once a datanode with this status is known to have seen nothing later than the state.
   CompletableFuture<Done> check(DatanodeStatus datanode) {
     var known = agreeing.get(datanode.node());
-    return known != null && known.incarnation() == datanode.incarnation()
-        ? Futures.done()
-        : compare(datanode);
+    if (known == null || known.incarnation() != datanode.incarnation()) {
+      return compare(datanode);
+    }
+    if (known.version() == datanode.version()) {
+      return Futures.done();
+    }
+    // Masters that are resumed with their memory also remember a comparison that no longer holds.
+    return exchange(datanode, 0)
+        .thenApply(done -> {
+          agreeing.replace(datanode.node(), known, datanode);
+          return done;
+        });
   }
 
   /// Stops waiting for a datanode, on an operator's word.
