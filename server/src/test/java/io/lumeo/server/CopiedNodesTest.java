@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.backup.Folders;
+import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.RestartingNode;
 import io.lumeo.cluster.protocol.Peer;
@@ -59,6 +62,23 @@ class CopiedNodesTest {
       cluster.lumeo("cluster restore");
       assertThat(cluster.read("db", 0)).isEqualTo(7);
     }
+  }
+
+  @Test
+  void aMasterWithALogButNoStateIsNotExported() throws Exception {
+    var shape = new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback());
+    var layout = LocalCluster.create(new ClusterFolder(folder.resolve("c")), shape);
+    var master = layout.node("master-1");
+    var failures = new CopyOnWriteArrayList<Throwable>();
+    try (var _ = RestartingNode.start(master, failures::add)) {
+      var cluster = Credentials.load(master.certificates()).clusterUuid();
+      var members = master.dataFolder().resolve("raft/" + cluster + "/current/raft-meta.conf");
+      await().until(() -> Files.exists(members));
+    }
+
+    assertThat(failures).isEmpty();
+    assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, folder).output())
+        .contains("has not received the cluster's state");
   }
 
   @Test

@@ -26,6 +26,11 @@ public final class MasterExport {
       var cluster = Credentials.load(master.certificates()).clusterUuid();
       var machine = new MasterStateMachine(Geometry.STANDARD);
       var members = MasterWiring.consensus().readOffline(master.raftFolder(), cluster, machine);
+      if (machine.state().isBlank()) {
+        throw new StorageException.NotFound(
+            "%s has not received the cluster's state; use another master, or a backup"
+                .formatted(master.id()));
+      }
       var self = master.member((NodeConfiguration.MasterRole) master.role());
       var now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
       return SavedMetadata.ofState(
