@@ -87,6 +87,16 @@ class EverydayListsTest {
   }
 
   @Test
+  void volumeListWarnsOfTheFullPoolsOfTheListedVolumes() throws IOException {
+    assertThat(lumeo.run("volume", "list").err()).isEmpty();
+
+    write(1024 - 3); // the snapshot has the other blocks
+
+    assertThat(lumeo.run("volume", "list").err()).contains("is full").hasLineCount(1);
+    assertThat(lumeo.run("volume", "list", "images:").err()).isEmpty();
+  }
+
+  @Test
   void theCommandsOfHostShowNameTheirSystem() {
     lumeo.ok("pool set --read-only true");
     lumeo.ok("pool set images: --read-only true");

@@ -2,6 +2,7 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Symptom;
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param problems the worst first
 record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
+  private static final String NO_USABLE_SPACE =
+      "no usable space is left, so new data cannot get all its replicas";
+
   /// One thing that is wrong.
   ///
   /// @param object a node or disk, or the pool
@@ -69,7 +73,7 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
       return new Health(Health.State.DEGRADED, problems.getFirst().detail());
     }
     if (status.isHealthy()) {
-      return Health.ok();
+      return lacksUsableSpace() ? new Health(Health.State.WARNING, NO_USABLE_SPACE) : Health.ok();
     }
     var unheard = status.unheardDatanodes();
     if (!unheard.isEmpty()) {
@@ -154,6 +158,9 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
     if (!status.stale()) {
       new AttentionTroubles(status, all).addAll();
     }
+    if (!health().isOk() && all.stream().allMatch(Problem::isNote)) {
+      all.add(healthProblem());
+    }
     var versions =
         status.versions().stream().map(it -> it.software().toString()).distinct().sorted().toList();
     if (versions.size() > 1) {
@@ -166,6 +173,28 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
     }
     all.addAll(Slowness.of(status.vitals()));
     return all;
+  }
+
+  /// The reason for a health that no other finding explains. Missing replicas are expected during
+  /// maintenance, and are only a note then.
+  private Problem healthProblem() {
+    var reason = health().reason();
+    if (lacksUsableSpace() && status.isHealthy()) {
+      return new Problem(
+          Trouble.DISK_NEARLY_FULL,
+          ClusterInventory.POOL,
+          reason,
+          "Delete snapshots, rebalance, or add a disk or a datanode.");
+    }
+    boolean isPlanned =
+        status.datanodes().stream().anyMatch(node -> node.mode() == NodeMode.MAINTENANCE);
+    return new Problem(Trouble.CLUSTER_ATTENTION, ClusterInventory.POOL, reason, null, isPlanned);
+  }
+
+  /// With datanodes of unequal size, this happens while raw usage is below every threshold.
+  private boolean lacksUsableSpace() {
+    var usable = UsableSpace.of(status);
+    return usable.sizeBytes() > 0 && usable.freeBytes() == 0;
   }
 
   private void extents(ClusterStatus.Healing healing) {

@@ -48,6 +48,8 @@ class ClusterTroublesTest {
 
   private final List<ClusterStatus.Version> versions = new ArrayList<>();
   private final List<ClusterStatus.Copy> copies = new ArrayList<>();
+  private NodeMode mode = NodeMode.IN_SERVICE;
+  private ClusterStatus.Space nodeSpace = SPACE;
   private boolean isUp = true;
   private boolean isStale;
   private int degraded;
@@ -119,8 +121,25 @@ class ClusterTroublesTest {
     assertThat(found(NOT_HEALED)).containsExactly("replicas-missing " + POOL);
 
     copies.add(new ClusterStatus.Copy(1, "d1", "repair", 0, 1));
-    assertThat(found()).isEmpty();
     assertThat(found(NOT_HEALED)).containsExactly("replicas-missing " + POOL);
+  }
+
+  @Test
+  void aRepairInProgressIsAWarningExceptDuringMaintenance() {
+    degraded = 3;
+    copies.add(new ClusterStatus.Copy(1, "d1", "repair", 0, 1));
+    assertThat(found()).containsExactly("cluster-attention " + POOL);
+
+    mode = NodeMode.MAINTENANCE;
+    assertThat(found()).containsExactly("note cluster-attention " + POOL);
+  }
+
+  @Test
+  void aClusterWithoutUsableSpaceIsNotOk() {
+    nodeSpace = new ClusterStatus.Space(100, 80, 80, 0, 0, 0, 20);
+
+    assertThat(ClusterTroubles.of(status()).health().isOk()).isFalse();
+    assertThat(found()).containsExactly("disk-nearly-full " + POOL);
   }
 
   @Test
@@ -254,7 +273,7 @@ class ClusterTroublesTest {
         Geometry.STANDARD,
         Timings.STANDARD,
         new ReplicatedLog.Status("m", "m", 1, 1, List.of(), List.of()),
-        List.of(new ClusterStatus.Datanode(told, isUp, NodeMode.IN_SERVICE, SPACE, 0, true, 0)),
+        List.of(new ClusterStatus.Datanode(told, isUp, mode, nodeSpace, 0, true, 0)),
         List.of(),
         SPACE,
         new ClusterStatus.Healing(
