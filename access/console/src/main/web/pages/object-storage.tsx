@@ -82,7 +82,7 @@ export function Files({ system, prefix }: { system: string; prefix: string }) {
                 <Line key={id} title={nameOf(path)} about={bytes(sizeBytes)}>
                   <Time at={modifiedAt} />
                   {may('administrator') && (
-                    <a href={`/api/v1${at(system, 'files', id, 'content')}`} download aria-label={`${t.objects.download}: ${nameOf(path)}`}>
+                    <a href={`/api/v1${at(system, 'files', id, 'download')}`} download aria-label={`${t.objects.download}: ${nameOf(path)}`}>
                       {t.objects.download}
                     </a>
                   )}

@@ -185,7 +185,8 @@ class ClusterApiTest {
         .containsEntry("directories", List.of("docs/z/"))
         .containsEntry("files", List.of());
     assertThat(ask("GET", "/files/{file}", id, "")).contains("b.html");
-    var download = api.send("GET", SYSTEM + "/files/" + id + "/content", "");
+    var download = api.send("GET", SYSTEM + "/files/" + id + "/download", "");
+    assertThat(api.list("/audit").toString()).contains("file.download", "docs/a b.html");
     assertThat(download.body()).isEqualTo("hi");
     assertThat(download.headers().firstValue("Content-Disposition"))
         .contains("attachment; filename*=UTF-8''a%20b.html");

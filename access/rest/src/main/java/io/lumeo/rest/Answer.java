@@ -122,9 +122,9 @@ public record Answer(
 
   /// The tree of what may be written down, if that is JSON.
   @Nullable Object keptTree() throws InvalidJson {
-    return kept instanceof Whole(var bytes) && bytes.length > 0 && mediaType.endsWith("json")
-        ? Json.read(bytes)
-        : null;
+    // A streamed body keeps something whole only through keeping(), which writes JSON.
+    boolean isJson = mediaType.endsWith("json") || content instanceof Flowing;
+    return kept instanceof Whole(var bytes) && bytes.length > 0 && isJson ? Json.read(bytes) : null;
   }
 
   private static Answer json(int status, @Nullable Object value) {

@@ -70,6 +70,22 @@ final class ChangeRequests {
         () -> once(route, call.watchedBy(pending), request, pending::begin));
   }
 
+  /// Authorizes and records an [audited read][Route#audited] like a change, before any data is
+  /// sent.
+  Answer auditedRead(Route route, Call call, Request request) throws IOException {
+    var audit = new RequestAudit(auditor, route, request, call.caller());
+    audit.admit();
+    try {
+      var answer = bulkheads.answer(route, call, request.exchange());
+      audit.intend(null);
+      audit.done(answer, null, null);
+      return answer;
+    } catch (IOException | RuntimeException e) {
+      audit.failed(e, false);
+      throw e;
+    }
+  }
+
   private Answer once(Route route, Call call, Request request, Start start) throws IOException {
     var key = call.headers().find("Idempotency-Key");
     if (key.isEmpty() || route.role == null) {

@@ -74,9 +74,14 @@ record Dispatcher(
     if (route.isChange && !isDryRun(route, call)) {
       return changes.make(route, call, request);
     }
-    route.admit(call.caller(), request.rawPath());
-    return read(request, route, call)
-        .guardedBy(() -> route.admit(authenticator.identify(request), request.rawPath()));
+    Answer answer;
+    if (route.isAuditedRead) {
+      answer = changes.auditedRead(route, call, request);
+    } else {
+      route.admit(call.caller(), request.rawPath());
+      answer = read(request, route, call);
+    }
+    return answer.guardedBy(() -> route.admit(authenticator.identify(request), request.rawPath()));
   }
 
   /// Public responses are small and ready, and events are shared: neither needs a slot.

@@ -46,6 +46,9 @@ public final class Route {
 
   boolean isStorageChange;
 
+  /// Whether it is audited although it changes nothing.
+  boolean isAuditedRead;
+
   /// The fields of the response that make its version; empty for all.
   List<String> versionedBy = List.of();
 
@@ -118,6 +121,12 @@ public final class Route {
   /// only if it is refused [before][Call#markRecorded].
   public Route changingStorage() {
     isStorageChange = true;
+    return this;
+  }
+
+  /// Marks a read of stored data. It is audited with what its answer [keeps][Answer#keeping].
+  public Route audited() {
+    isAuditedRead = true;
     return this;
   }
 

@@ -95,7 +95,8 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
                 "shows a file, by its id",
                 withFiles((call, files) -> Answer.ok(FileView.of(file(call, files)))))
             .giving(Shape.one(FileView.class)),
-        Route.of("GET", FILES + "/{file}/content", "downloads a file", withFiles(this::download))
+        Route.of("GET", FILES + "/{file}/download", "downloads a file", withFiles(this::download))
+            .audited()
             .needs(Role.ADMINISTRATOR)
             .within(Route.LONG_DEADLINE)
             .giving(Shape.other("application/octet-stream")),
@@ -183,6 +184,8 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
     var encoded =
         URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20").replace("*", "%2A");
     return Answer.flowing("application/octet-stream", out -> send(cluster, file, out))
+        .keeping(FileView.of(file))
+        .with("Content-Security-Policy", "sandbox; default-src 'none'")
         .with("Content-Length", Long.toString(file.sizeBytes()))
         .with("Content-Disposition", "attachment; filename*=UTF-8''" + encoded);
   }
