@@ -1,12 +1,15 @@
 package io.lumeo.cluster.master;
 
 import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.ReplicaState;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /// Compares what a datanode holds with what it should: deletes garbage, makes replicas thin or
@@ -20,6 +23,11 @@ final class Audit {
   private final Mending mending;
   private final String node;
   private Pids present = new Pids();
+
+  /// Extents whose first open was abandoned after it had created an empty replica. That replica is
+  /// not current, so the state does not track its provisioning, but it may reserve space.
+  private final Set<Long> abandoned = new TreeSet<>();
+
   private long garbageCursor;
   private long missingCursor;
 
@@ -84,6 +92,12 @@ final class Audit {
           && !present.contains(extent.pid())) {
         mending.suspect(extent.pid(), node);
       }
+      if (extent.generation() == 0
+          && extent.phase() == Extent.Phase.CLOSED
+          && extent.provisioned() > 0
+          && present.contains(extent.pid())) {
+        abandoned.add(extent.pid());
+      }
     }
   }
 
@@ -110,7 +124,10 @@ final class Audit {
   private CompletableFuture<Done> provision() {
     record Kind(long decision, boolean thin, boolean pinned) {}
     var byKind = new LinkedHashMap<Kind, List<Long>>();
-    for (var extent : state.extentsToProvision(node, 0, STEP)) {
+    var extents = new ArrayList<>(state.extentsToProvision(node, 0, STEP));
+    var empty = List.copyOf(abandoned);
+    empty.forEach(pid -> state.extent(pid).ifPresent(extents::add));
+    for (var extent : extents) {
       var kind = new Kind(extent.provisioned(), extent.thin(), extent.pinned());
       byKind.computeIfAbsent(kind, _ -> new ArrayList<>()).add(extent.pid());
     }
@@ -120,6 +137,10 @@ final class Audit {
           new DatanodeRequest.Provision(kind.decision(), pids, kind.thin(), kind.pinned());
       calls.add(term.ask(node, request, term.timings().down()));
     });
-    return Futures.all(calls);
+    return Futures.all(calls)
+        .thenApply(done -> {
+          empty.forEach(abandoned::remove);
+          return done;
+        });
   }
 }
