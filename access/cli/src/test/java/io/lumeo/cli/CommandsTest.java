@@ -583,7 +583,7 @@ class CommandsTest {
           volume create v 65537         | 2 | 65537 bytes
           volume create v 20            | 2 | '20' has no unit and means bytes; write 20M or 20G
           volume create v -- -5         | 2 | is not a size
-          volume create                 | 2 | Missing required parameters: 'NAME', 'SIZE'
+          volume create                 | 2 | Missing required parameter: 'NAME'
           volume create a/b 1G          | 3 | there is no pool a
           volume create .. 1G           | 2 | '..' is not a volume name
           volume create é 1G            | 2 | is not a volume name

@@ -435,8 +435,13 @@ public final class SimulatedHost implements Commands {
         files.put(a.getLast(), "");
         yield ok("");
       }
+      case "losetup" -> ok("");
       case "blockdev" ->
-          blankDevices.contains(a.getLast()) ? ok(500 * EXTENT + "\n") : failed(1, "no device");
+          a.contains("--getss")
+              ? ok("512\n")
+              : blankDevices.contains(a.getLast())
+                  ? ok(500 * EXTENT + "\n")
+                  : failed(1, "no device");
       case "dmsetup" -> ok(a.contains("status") ? statuses() : a.contains("table") ? tables() : "");
       case "cryptsetup" -> cryptsetup(a);
       case "findmnt" -> findmnt();

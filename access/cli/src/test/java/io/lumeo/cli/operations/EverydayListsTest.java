@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -135,6 +136,8 @@ class EverydayListsTest {
 
   @Test
   void mountAndUmountTakeTheAddressesOfTheList() {
+    lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
+
     var images = folder.resolve("images");
     lumeo.fails(15, "no server runs for " + images, "volume mount images:base " + folder);
     lumeo.fails(3, "'base' is not mounted", "volume umount images:base");

@@ -71,7 +71,8 @@ class SnapshotAdmissionTest {
   @EnumSource(Health.State.class)
   void aPoolThatTakesNoWritesTakesNoSnapshot(Health.State state) {
     var admitted =
-        Set.of(Health.State.OK, Health.State.UNKNOWN, Health.State.DEGRADED).contains(state);
+        Set.of(Health.State.OK, Health.State.UNKNOWN, Health.State.WARNING, Health.State.DEGRADED)
+            .contains(state);
     assertThat(SnapshotAdmission.thin(pool(1, 1, null, new Health(state, "so it is"))))
         .isInstanceOf(admitted ? Admitted.class : Refused.class);
   }

@@ -65,7 +65,8 @@ class SnapshotTagsTest {
   void whatIsDoneWithASnapshotIsItsState() {
     var invalid = new Health(Health.State.INVALID, "it overflowed");
     assertThat(SnapshotTags.read(volume(tags(), null, true, invalid), true, true).states())
-        .containsExactlyInAnyOrder(State.values());
+        .containsExactlyInAnyOrder(
+            State.OPEN, State.MERGING, State.UNDER_INSPECTION, State.INVALID);
   }
 
   @Test
