@@ -30,7 +30,7 @@ final class StartupBanner {
     var pool = server.volumes().pool();
     var volume =
         server.volumes().list().stream()
-            .filter(each -> !each.isSnapshot())
+            .filter(PoolExports::isListed)
             .map(Volume::name)
             .findFirst();
     return pool(pool)

@@ -168,6 +168,7 @@ class LvmOfDebian13IT {
     make(
         new Change.BeginCopy(
             guest.uuid("pool"), "copy", 40 * MIB, null, "s", "o", Instant.EPOCH, none()));
+    make(new Change.SealCopy(guest.uuid("copy")));
     make(new Change.CompleteCopy(guest.uuid("copy")));
   }
 

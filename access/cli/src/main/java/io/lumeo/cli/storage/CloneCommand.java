@@ -3,6 +3,7 @@ package io.lumeo.cli.storage;
 import io.lumeo.cli.Tags;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.TreeSet;
@@ -49,6 +50,13 @@ final class CloneCommand implements Callable<Integer> {
         origin,
         names -> {
           var source = names.volumeOrSnapshot(origin.path());
+          if (source.tags().contains(OwnTags.DIVERGED)) {
+            session
+                .console()
+                .warn(
+                    "%s is a copy that differs from its source snapshot"
+                        .formatted(names.address(source)));
+          }
           return Request.of(
                   new Change.CreateClone(
                       source.uuid(),

@@ -55,6 +55,8 @@ class CopyVerificationTest {
     lumeo.fails(14, "pool/monday, pool/tuesday", "snapshot compare tuesday " + backup);
 
     assertThat(lumeo.ok("snapshot list --dir " + backup)).containsPattern("monday +diverged");
+    assertThat(lumeo.run("clone", "monday", "rescued", "--dir", backup.toString()).err())
+        .contains("differs from its source");
     assertThat(lumeo.ok("snapshot copy tuesday " + backup)).contains("64 KiB carried, all that");
     assertThat(lumeo.ok("snapshot show photos@latest --dir " + backup)).contains("tuesday.2");
     lumeo.ok("snapshot delete monday tuesday --dir " + backup);

@@ -15,6 +15,7 @@ import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -211,7 +212,17 @@ class EverydayTest {
       return LocalCommands.direct()
           .run(Command.of("truncate", "-s", "" + sectors * 512, "" + device));
     }
-    if (line.startsWith("dmsetup remove")) {
+    if (line.startsWith("thin_delta")) {
+      var firstMib =
+          "<superblock data_block_size=\"128\"><same begin=\"0\" length=\"16\"/></superblock>";
+      try {
+        command.streams().sink().write(UTF_8.encode(firstMib));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      return ScriptedCommands.success("");
+    }
+    if (line.startsWith("dmsetup remove") || line.startsWith("thin_dump")) {
       return ScriptedCommands.success("");
     }
     if (!line.matches("(dd|sha256sum) .*/dev/mapper/.*")) {

@@ -68,7 +68,7 @@ class MigrationCommandsTest {
       host.named("mail").unmounted();
       return ScriptedCommands.success("");
     }
-    if (!command.program().equals("thin_delta")) {
+    if (!command.program().matches("thin_delta|thin_dump")) {
       return host.run(command);
     }
     var nothing = "<superblock data_block_size=\"128\">\n<diff>\n</diff>\n</superblock>\n";

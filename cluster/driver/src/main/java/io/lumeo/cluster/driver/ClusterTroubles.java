@@ -61,8 +61,12 @@ record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
   }
 
   /// Never worse than degraded while there is space: the volumes that a failure has not hit can
-  /// still be used and snapshotted.
+  /// still be used and snapshotted. The exception is a rollback of the masters, which stops
+  /// everything.
   Health health() {
+    if (!status.stale() && status.line(Attention.ROLLED_BACK).isPresent()) {
+      return new Health(Health.State.FAILED, problems.getFirst().detail());
+    }
     var space = status.space();
     if (!status.stale() && space.validBytes() > 0 && space.usedBytes() >= space.validBytes()) {
       return new Health(

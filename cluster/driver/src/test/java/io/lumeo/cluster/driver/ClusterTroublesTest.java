@@ -19,6 +19,7 @@ import io.lumeo.cluster.protocol.VolumeInfo;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.Health;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.Symptom;
@@ -146,6 +147,8 @@ class ClusterTroublesTest {
   void aLeaderThatServesNothingIsCritical() {
     assertThat(found(Attention.ROLLED_BACK.line("d1")))
         .containsExactly("masters-rolled-back " + POOL);
+    assertThat(ClusterTroubles.of(status(Attention.ROLLED_BACK.line("d1"))).health().state())
+        .isEqualTo(Health.State.FAILED);
     assertThat(found(Attention.HISTORY_UNCONFIRMED.line("d1")))
         .containsExactly("data-unavailable " + POOL);
   }

@@ -94,6 +94,11 @@ final class AlertRound implements PeriodicJob {
     return alerting.deliver().filter(due -> due.isBefore(next)).orElse(next);
   }
 
+  /// Evaluates out of turn, with the usual hold times. Messages go with the next round.
+  void refresh(Instant now) {
+    evaluate(now, List.of());
+  }
+
   /// Evaluates out of turn after a person has changed a host. Messages go with the next round.
   void afterChange(String host, Instant now) {
     evaluate(now, List.of(Observations.changed(host)));

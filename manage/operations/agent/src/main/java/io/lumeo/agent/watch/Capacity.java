@@ -34,7 +34,8 @@ record Capacity(SeriesKey series, Full what, Usage usage) {
 
   private static void add(
       List<Capacity> all, Inventory inventory, String uuid, Full what, @Nullable Usage usage) {
-    if (usage != null) {
+    // A cluster has no size while it waits for its datanodes.
+    if (usage != null && usage.sizeBytes() > 0) {
       all.add(new Capacity(new SeriesKey(inventory.system(), uuid, what.used()), what, usage));
     }
   }

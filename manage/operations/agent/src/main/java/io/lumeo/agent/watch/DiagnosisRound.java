@@ -78,6 +78,19 @@ final class DiagnosisRound implements PeriodicJob {
     return now.plus(Collections.min(List.of(AGAIN, configuration.get().monitors().pollInterval())));
   }
 
+  /// Checks a system that is cheap to ask at once, if its last poll shows another health.
+  ///
+  /// @return whether it was checked
+  boolean checkIfHealthChanged(HostSetup host, Instant now) {
+    boolean changed =
+        host.system().isInventoryCheap()
+            && monitors.watched(host.name()).filter(this::hasHealthChanged).isPresent();
+    if (changed) {
+      check(host, now);
+    }
+    return changed;
+  }
+
   private boolean hasHealthChanged(HostStatus host) {
     if (!(host.look() instanceof PollResult.Seen seen)) {
       return false;

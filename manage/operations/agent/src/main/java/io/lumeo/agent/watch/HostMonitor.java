@@ -111,7 +111,7 @@ final class HostMonitor {
     }
 
     void put(Measure used, Measure size, @Nullable Usage usage) {
-      if (usage != null) {
+      if (usage != null && usage.sizeBytes() > 0) {
         put(used, (double) usage.usedBytes());
         put(size, (double) usage.sizeBytes());
       }

@@ -159,6 +159,10 @@ public final class Watch implements Monitoring {
     monitors.look(look);
     if (before.isPresent() && look instanceof PollResult.Seen seen) {
       alerting.inform(Extensions.between(before.get(), seen.inventory()));
+      // Otherwise a problem that has ended would be displayed for up to two more rounds.
+      if (checks.checkIfHealthChanged(seen.host(), clock.instant())) {
+        alerts.refresh(clock.instant());
+      }
     }
   }
 
