@@ -269,7 +269,11 @@ public final class SnapshotCopier {
         if (isCopyOf(pair.copy(), request.snapshot())) {
           reject(target, pair);
         } else {
-          reject(source, new CopyPair(pair.copy(), pair.snapshot())); // a copy on its way back
+          reject(
+              source,
+              new CopyPair(
+                  /* snapshot= */ pair.copy(),
+                  /* copy= */ pair.snapshot())); // a copy on its way back
         }
         return Optional.empty();
       }
@@ -355,8 +359,8 @@ public final class SnapshotCopier {
     private boolean stillMatches(CopyPair pair) throws StorageFailure {
       return isCopyOf(pair.copy(), pair.snapshot().uuid())
           ? verifier.stillMatches(pair)
-          : new CopyVerifier(target, source, progress)
-              .stillMatches(new CopyPair(pair.copy(), pair.snapshot()));
+          : new CopyVerifier(/* source= */ target, /* target= */ source, progress)
+              .stillMatches(new CopyPair(/* snapshot= */ pair.copy(), /* copy= */ pair.snapshot()));
     }
 
     private void reject(StorageSystem systemOfCopy, CopyPair pair) throws StorageFailure {

@@ -65,6 +65,8 @@ final class ClusterOnMachines implements AutoCloseable {
     processes = new ProcessCluster(layout, node -> machine(node).enter(), logs);
     nodes().forEach(node -> processes.install(node, launcher));
     nodes().forEach(this::start);
+    // The first node of a build creates the AOT caches, which takes minutes on a busy machine.
+    awaitThat(Timeouts.LONG_JOB, this::status);
     awaitWhole();
   }
 
@@ -147,8 +149,12 @@ final class ClusterOnMachines implements AutoCloseable {
   }
 
   void awaitThat(org.awaitility.core.ThrowingRunnable assertion) {
+    awaitThat(Timeouts.HANG, assertion);
+  }
+
+  private void awaitThat(Duration timeout, org.awaitility.core.ThrowingRunnable assertion) {
     await()
-        .atMost(Timeouts.HANG)
+        .atMost(timeout)
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
         .pollInterval(LOOK_AGAIN)
