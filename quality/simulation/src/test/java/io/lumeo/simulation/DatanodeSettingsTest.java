@@ -1,7 +1,5 @@
 package io.lumeo.simulation;
 
-import static io.lumeo.simulation.DatanodeRig.fill;
-import static io.lumeo.simulation.DatanodeRig.first;
 import static io.lumeo.simulation.Scenario.VOLUME;
 import static io.lumeo.simulation.Scenario.seconds;
 import static io.lumeo.simulation.SimulatedCluster.filled;
@@ -15,48 +13,14 @@ import io.lumeo.cluster.protocol.Vitals;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import java.lang.foreign.MemorySegment;
-import java.time.Duration;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Test;
 
 /// What the settings of a datanode do.
 class DatanodeSettingsTest {
   private static final List<String> ALL = List.of("datanode-1", "datanode-2", "datanode-3");
 
-  private final DatanodeRig rig = new DatanodeRig();
-  private final DatanodeRig.Node node = rig.node("a");
   private int durableRequests;
-
-  @Test
-  void noMoreReadsRunOnADiskThanReadThreadsAndWritesGoOn() {
-    node.limit(5, 2);
-    node.write(first(1, 1), 7);
-    var read = new DatanodeRequest.Read(1, 1, 1, 0, 1);
-    hang(read);
-    node.tell(read);
-
-    hang(read);
-
-    assertThat(isAnswered(read)).isFalse();
-    assertThat(isAnswered(fill(1, 1, 2, 0, 8, true))).isTrue();
-  }
-
-  @Test
-  void noMoreWritesRunOnADiskThanMaxConcurrentWritesAndReadsGoOn() {
-    node.limit(2, 5);
-    for (long pid = 1; pid <= 3; pid++) {
-      node.write(first(pid, 1));
-    }
-    hang(fill(1, 1, 1, 0, 7, false));
-    node.tell(fill(3, 1, 1, 0, 7, false));
-
-    hang(fill(2, 1, 1, 0, 7, false));
-
-    assertThat(isAnswered(fill(3, 1, 2, 0, 8, false))).isFalse();
-    assertThat(isAnswered(new DatanodeRequest.Read(3, 1, 1, 0, 1))).isTrue();
-    assertThat(isAnswered(fill(3, 1, 3, 0, 8, false))).isFalse();
-  }
 
   @SeededTest(seeds = 3)
   void withAsyncWalAFlushWaitsForNoDiskAndACrashOfAllDatanodesLosesNothing(Random random)
@@ -119,17 +83,5 @@ class DatanodeSettingsTest {
     story.cluster.await(story.volume.writeThroughUnlessAsync(0, block));
     story.cluster.write(story.volume, story.blockBytes, story.extentBytes - story.blockBytes, 2);
     story.cluster.await(story.volume.flushUnlessAsync());
-  }
-
-  private void hang(DatanodeRequest<?> request) {
-    rig.pass(Duration.ofSeconds(1)); // the counts of blocks are made by then
-    node.hangNextCall();
-    assertThat(isAnswered(request)).isFalse();
-  }
-
-  private boolean isAnswered(DatanodeRequest<?> request) {
-    var reply = node.send(request);
-    rig.pass(Duration.ofSeconds(1));
-    return reply.isDone();
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.files.Flaw;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.Attention;

@@ -3,6 +3,7 @@ package io.lumeo.simulation;
 import static io.lumeo.simulation.Scenario.seconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;

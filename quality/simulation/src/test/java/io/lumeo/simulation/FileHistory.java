@@ -2,6 +2,7 @@ package io.lumeo.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.files.FileClient;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;

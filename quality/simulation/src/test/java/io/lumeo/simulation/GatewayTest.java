@@ -7,6 +7,7 @@ import static io.lumeo.simulation.SimulatedCluster.filled;
 import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;

@@ -133,7 +133,10 @@ class MasterRollbackTest {
             .findFirst()
             .orElseThrow();
     var datanode = cluster.datanode(target);
-    var newReplica = new DatanodeRequest.Prepare(List.of(DatanodeRig.first(moved.pid(), lost)));
+    var preparation =
+        new DatanodeRequest.Preparation(
+            moved.pid(), lost, 0, 0, 0, true, false, DatanodeRequest.Session.FRESH);
+    var newReplica = new DatanodeRequest.Prepare(List.of(preparation));
     cluster.await(datanode.handle(master, newReplica));
     cluster.await(datanode.handle(master, new DatanodeRequest.CheckHistory(target, lost)));
     cluster.run(seconds(2));

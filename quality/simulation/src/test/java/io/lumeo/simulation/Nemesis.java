@@ -2,6 +2,7 @@ package io.lumeo.simulation;
 
 import static java.util.Objects.requireNonNull;
 
+import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Holder;
 import io.lumeo.cluster.protocol.AdminRequest;

@@ -5,6 +5,7 @@ import static io.lumeo.simulation.SimulatedCluster.thin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Node;

@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.Datanode;
+import io.lumeo.cluster.datanode.MemoryExtentStore;
+import io.lumeo.cluster.datanode.MemoryMarkerStore;
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.master.Master;

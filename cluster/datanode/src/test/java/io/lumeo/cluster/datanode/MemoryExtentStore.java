@@ -1,4 +1,4 @@
-package io.lumeo.simulation;
+package io.lumeo.cluster.datanode;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Geometry;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// An [ExtentStore] in memory that does the worst that its contract allows: it loses and tears what
 /// was not flushed, rots, fills up and fails. Only pages that were written take memory.
 /// Thread-safe.
-final class MemoryExtentStore implements ExtentStore {
+public final class MemoryExtentStore implements ExtentStore {
   /// Stands for a page whose checksum does not match.
   private static final byte[] DAMAGED = new byte[0];
 
@@ -70,7 +70,7 @@ final class MemoryExtentStore implements ExtentStore {
     void persist(@Nullable RandomGenerator tear);
   }
 
-  MemoryExtentStore(Geometry geometry, long capacityBytes) {
+  public MemoryExtentStore(Geometry geometry, long capacityBytes) {
     this.geometry = geometry;
     this.pageBytes = Math.min(4096, geometry.blockBytes());
     this.firstCapacityBytes = capacityBytes;
@@ -80,7 +80,7 @@ final class MemoryExtentStore implements ExtentStore {
   // Faults
 
   /// Cuts the power and brings it back: each unflushed change survives, is lost, or is torn.
-  synchronized void crash(RandomGenerator random) {
+  public synchronized void crash(RandomGenerator random) {
     double survival = random.nextInt(5) / 4.0;
     for (var change : unflushed) {
       if (random.nextDouble() < survival) {
@@ -97,16 +97,16 @@ final class MemoryExtentStore implements ExtentStore {
   }
 
   /// Lets so many more changes and flushes succeed; then all calls fail until [#crash].
-  synchronized void cutPowerAfter(long changes) {
+  public synchronized void cutPowerAfter(long changes) {
     changesUntilPowerCut = changes;
   }
 
-  synchronized boolean isPowerCut() {
+  public synchronized boolean isPowerCut() {
     return changesUntilPowerCut < 0;
   }
 
   /// Damages the first page of a block, for all extents that share it. False for a hole.
-  synchronized boolean flip(long pid, int block) {
+  public synchronized boolean flip(long pid, int block) {
     var extent = extents.get(pid);
     var found = extent == null ? null : extent.blocks.get(block);
     if (found != null) {
@@ -116,13 +116,13 @@ final class MemoryExtentStore implements ExtentStore {
   }
 
   /// Whether the disk works and has this extent.
-  synchronized boolean holds(long pid) {
+  public synchronized boolean holds(long pid) {
     return !failed && !isPowerCut() && extents.containsKey(pid);
   }
 
   /// What a byte of an extent is after a crash that loses all it may; empty if that leaves no such
   /// extent, or the byte is damaged.
-  synchronized OptionalInt durableByte(long pid, long offset) {
+  public synchronized OptionalInt durableByte(long pid, long offset) {
     var extent = durable.get(pid);
     var block = extent == null ? null : extent.blocks.get((int) (offset / geometry.blockBytes()));
     var page =
@@ -133,7 +133,7 @@ final class MemoryExtentStore implements ExtentStore {
   }
 
   /// The blocks of an extent that cannot be read; none if it is not here.
-  synchronized BitSet damagedBlocks(long pid) {
+  public synchronized BitSet damagedBlocks(long pid) {
     var damaged = new BitSet();
     var extent = extents.get(pid);
     if (extent != null) {
@@ -142,37 +142,37 @@ final class MemoryExtentStore implements ExtentStore {
     return damaged;
   }
 
-  synchronized void setCapacity(long bytes) {
+  public synchronized void setCapacity(long bytes) {
     capacityBytes = bytes;
   }
 
   /// Undoes [#setCapacity] and [#fill].
-  synchronized void resetCapacity() {
+  public synchronized void resetCapacity() {
     capacityBytes = firstCapacityBytes;
   }
 
   /// Leaves no block free.
-  synchronized void fill() {
+  public synchronized void fill() {
     capacityBytes = usedBytes();
   }
 
   /// All calls fail from now on, also after a crash.
-  synchronized void fail() {
+  public synchronized void fail() {
     failed = true;
   }
 
   /// The next flush fails and, as Linux does, forgets what it should have written: the changes can
   /// still be read, but later flushes succeed without them.
-  synchronized void failNextFlush() {
+  public synchronized void failNextFlush() {
     nextFlushFails = true;
   }
 
   /// From now on flushes fail as those of a store whose log has no reserved space.
-  synchronized void fillFileSystem() {
+  public synchronized void fillFileSystem() {
     fileSystemFull = true;
   }
 
-  synchronized long flushCount() {
+  public synchronized long flushCount() {
     return flushCount;
   }
 

@@ -1,12 +1,12 @@
-package io.lumeo.simulation;
+package io.lumeo.cluster.datanode;
 
-import static io.lumeo.simulation.DatanodeRig.BLOCK;
-import static io.lumeo.simulation.DatanodeRig.EXTENT;
-import static io.lumeo.simulation.DatanodeRig.child;
-import static io.lumeo.simulation.DatanodeRig.fill;
-import static io.lumeo.simulation.DatanodeRig.first;
-import static io.lumeo.simulation.DatanodeRig.next;
-import static io.lumeo.simulation.DatanodeRig.sync;
+import static io.lumeo.cluster.datanode.DatanodeRig.BLOCK;
+import static io.lumeo.cluster.datanode.DatanodeRig.EXTENT;
+import static io.lumeo.cluster.datanode.DatanodeRig.child;
+import static io.lumeo.cluster.datanode.DatanodeRig.fill;
+import static io.lumeo.cluster.datanode.DatanodeRig.first;
+import static io.lumeo.cluster.datanode.DatanodeRig.next;
+import static io.lumeo.cluster.datanode.DatanodeRig.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;

@@ -1,9 +1,8 @@
-package io.lumeo.simulation;
+package io.lumeo.cluster.datanode;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;

@@ -1,10 +1,10 @@
-package io.lumeo.simulation;
-
-import io.lumeo.cluster.datanode.MarkerStore;
+package io.lumeo.cluster.datanode;
 
 /// A datanode's history marker, which survives its simulated restarts.
-final class MemoryMarkerStore implements MarkerStore {
+public final class MemoryMarkerStore implements MarkerStore {
   private long marker;
+
+  public MemoryMarkerStore() {}
 
   @Override
   public long marker() {

@@ -1,10 +1,10 @@
-package io.lumeo.simulation;
+package io.lumeo.cluster.datanode;
 
-import static io.lumeo.simulation.DatanodeRig.BLOCK;
-import static io.lumeo.simulation.DatanodeRig.child;
-import static io.lumeo.simulation.DatanodeRig.fill;
-import static io.lumeo.simulation.DatanodeRig.first;
-import static io.lumeo.simulation.DatanodeRig.next;
+import static io.lumeo.cluster.datanode.DatanodeRig.BLOCK;
+import static io.lumeo.cluster.datanode.DatanodeRig.child;
+import static io.lumeo.cluster.datanode.DatanodeRig.fill;
+import static io.lumeo.cluster.datanode.DatanodeRig.first;
+import static io.lumeo.cluster.datanode.DatanodeRig.next;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
