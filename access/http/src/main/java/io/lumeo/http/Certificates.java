@@ -38,7 +38,7 @@ public record Certificates(Path chain, Path key) {
           .privateKeyCertChain(certificates)
           .enabledProtocols(List.of("TLSv1.3", "TLSv1.2"))
           .build();
-    } catch (GeneralSecurityException e) {
+    } catch (GeneralSecurityException | IllegalArgumentException e) {
       throw new StorageException.InvalidArgument(
           "%s and %s are no certificate with its key: %s".formatted(chain, key, e.getMessage()));
     }
@@ -60,7 +60,7 @@ public record Certificates(Path chain, Path key) {
 
   private PrivateKey privateKey(X509Certificate certificate)
       throws IOException, GeneralSecurityException {
-    var text = KEY.matcher(Files.readString(key, StandardCharsets.US_ASCII));
+    var text = KEY.matcher(Files.readString(key, StandardCharsets.ISO_8859_1));
     if (!text.find()) {
       throw new StorageException.InvalidArgument(
           "%s holds no 'PRIVATE KEY' without a password; make one with 'openssl pkcs8 -topk8 -nocrypt'"
