@@ -71,7 +71,10 @@ record CreationPlans(Drafting draft, Witness witness) {
               image,
               temporarySnapshot(image),
               change.name(),
-              there.newLabel(change.name(), change.tags(), image.uuid())));
+              there.newLabel(
+                  change.name(),
+                  OwnTags.withInherited(change.tags(), image.tags()),
+                  image.uuid())));
       draft.expect("a snapshot '%s' of '%s'", change.name(), image.name());
     }
     if (changes.stream().anyMatch(change -> !change.readOnly())) {
@@ -142,7 +145,9 @@ record CreationPlans(Drafting draft, Witness witness) {
       OwnTags.checkOfNew(change.tags());
     }
     var source = draft.usable(change.source());
-    var label = draft.newLabel(change.name(), change.tags(), source.uuid());
+    var label =
+        draft.newLabel(
+            change.name(), OwnTags.withInherited(change.tags(), source.tags()), source.uuid());
     label.tags().add(OwnTags.CLONE);
     if (PoolInspections.isOfInspection(change)) {
       label.tags().add(draft.inspectorTag());

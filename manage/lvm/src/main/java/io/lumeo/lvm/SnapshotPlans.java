@@ -62,7 +62,14 @@ record SnapshotPlans(PlanContext context, PlanBuilder builder) {
     return builder
         .backUp()
         .frozenStep(
-            thinSnapshot(context, source.name(), source.uuid(), name, active, readOnly, tags))
+            thinSnapshot(
+                context,
+                source.name(),
+                source.uuid(),
+                name,
+                active,
+                readOnly,
+                OwnTags.withInherited(tags, source.tags())))
         .expect("a thin %s %s of %s", kind, context.in(name), source.fullName())
         .expect("no data space is taken until one of the two is written to")
         .note(

@@ -70,6 +70,15 @@ class PlansTest {
     return system.apply(system.plan(change), Progress.none());
   }
 
+  @Test
+  void snapshotsAndClonesInheritTheSectorSize() throws Exception {
+    host.pool("pool", 200);
+    var home = host.thin("home", "pool", 100).tagged(OwnTags.sectorSize(4096));
+    apply(new Change.CreateSnapshot(home.uuid, "night", null, false, true, NONE));
+    apply(new Change.CreateClone(host.named("night").uuid, "copy", true, NONE));
+    assertThat(OwnTags.sectorSizeIn(host.named("copy").tags)).contains(4096);
+  }
+
   /// Most cost a host as much as the report of all that it has.
   @Test
   void aChangeRunsNoCommandThatItDoesNotNeed() throws StorageFailure {

@@ -218,7 +218,8 @@ final class PoolPlanner {
 
   private PoolAction.Snapshot snapshot(Volume origin, String name, Collection<String> tags) {
     var uuid = state.uuid(origin);
-    return new PoolAction.Snapshot(uuid, origin.name(), name, draft.newTags(tags, uuid));
+    return new PoolAction.Snapshot(
+        uuid, origin.name(), name, draft.newTags(OwnTags.withInherited(tags, origin.tags()), uuid));
   }
 
   private PoolDrafting take(List<PoolAction.Snapshot> snapshots) {
@@ -245,7 +246,8 @@ final class PoolPlanner {
     }
     PoolGuards.clockGoesOn(pool, 1);
     PoolGuards.nameIsFree(state, change.name());
-    var tags = draft.newTags(change.tags(), state.uuid(source));
+    var tags =
+        draft.newTags(OwnTags.withInherited(change.tags(), source.tags()), state.uuid(source));
     tags.add(OwnTags.CLONE);
     if (!change.active()) {
       draft.note("a clone of a Lumeo pool can be used at once");

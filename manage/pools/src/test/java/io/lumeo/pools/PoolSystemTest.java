@@ -323,6 +323,17 @@ class PoolSystemTest {
   }
 
   @Test
+  void snapshotsAndClonesInheritTheSectorSize() throws Exception {
+    pool.foreign("v");
+    var tags = tags(OwnTags.sectorSize(4096));
+    pool.apply(
+        pool.system.plan(new Change.CreateClone(pool.volume("v").uuid(), "tagged", true, tags)));
+    pool.apply(
+        pool.system.plan(new Change.CreateClone(pool.snapshot("tagged", "s"), "c", true, tags())));
+    assertThat(pool.volume("c").tags()).containsAll(tags);
+  }
+
+  @Test
   void aCloneOfASnapshotIsAVolumeOfItsOwn() throws Exception {
     pool.foreign("v");
     pool.write("v", 1);

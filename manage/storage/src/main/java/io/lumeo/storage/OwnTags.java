@@ -206,6 +206,18 @@ public final class OwnTags {
     return SECTOR_SIZE + bytes;
   }
 
+  /// The tags of a new snapshot or clone: `tags`, and the [#sectorSize] of its source unless they
+  /// name one.
+  public static SortedSet<String> withInherited(
+      Collection<String> tags, Collection<String> sourceTags) {
+    var all = new TreeSet<>(tags);
+    sectorSizeIn(tags)
+        .or(() -> sectorSizeIn(sourceTags))
+        .map(OwnTags::sectorSize)
+        .ifPresent(all::add);
+    return all;
+  }
+
   /// The size in the tag of [#sectorSize], in bytes.
   public static Optional<Integer> sectorSizeIn(Collection<String> tags) {
     return valueOf(SECTOR_SIZE, tags)

@@ -55,7 +55,7 @@ record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
       OwnTags.checkOfNew(change.tags());
       var origin = volumes.get(change.volume());
       var name = change.name();
-      var tags = draft.newTags(change.tags(), origin.uuid());
+      var tags = draft.newTags(OwnTags.withInherited(change.tags(), origin.tags()), origin.uuid());
       tags.add(OwnTags.sequence(draft.sequence()));
       snapshots.add(new VolumeChange.SnapshotOf(origin.uuid(), draft.made(name), name, tags));
       draft.touching(origin).expect("a snapshot '%s' of '%s'", name, origin.name());
@@ -75,7 +75,7 @@ record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
       OwnTags.checkOfNew(change.tags());
     }
     var source = volumes.get(change.source());
-    var tags = draft.newTags(change.tags(), source.uuid());
+    var tags = draft.newTags(OwnTags.withInherited(change.tags(), source.tags()), source.uuid());
     tags.add(OwnTags.CLONE);
     var thick = isThrowAway ? Boolean.FALSE : VolumeOptions.isCloneThick(change.options());
     return share(source, change.name(), thick, tags)
