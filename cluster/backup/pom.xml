@@ -12,7 +12,7 @@
   <artifactId>backup</artifactId>
   <description>Takes backups of a cluster that runs, and reads them.</description>
   <properties>
-    <!-- It needs a whole cluster, so its tests are those of the server. -->
+    <!-- Taking a backup needs a whole cluster, so the tests of the server cover that part. -->
     <jacoco.skip>true</jacoco.skip>
   </properties>
   <dependencies>

@@ -127,6 +127,22 @@ class RepositoryTest {
   }
 
   @Test
+  void everyModuleWithProductionCodeHasUnitTests() throws Exception {
+    assertThat(modulesWith(Pattern.compile("/src/test/java/.*Test\\.java$")))
+        .isNotEmpty()
+        .containsAll(modulesWith(PRODUCTION));
+  }
+
+  private static List<String> modulesWith(Pattern source) throws IOException {
+    return files().stream()
+        .map(file -> Production.ROOT.relativize(file).toString())
+        .filter(source.asPredicate())
+        .map(name -> source.matcher(name).replaceFirst(""))
+        .distinct()
+        .toList();
+  }
+
+  @Test
   void everyScriptCanBeRun() throws IOException {
     assertThat(files())
         .filteredOn(file -> text(file).startsWith("#!"))

@@ -1,0 +1,40 @@
+package io.lumeo.cluster.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.Sha256;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FolderStoreTest {
+  @TempDir Path directory;
+
+  @Test
+  void anUnpublishedBackupIsInvisibleAndLeavesNothing() throws Exception {
+    try (var store = new FolderStore(directory);
+        var draft = store.begin(Progress.none())) {
+      draft.write("file", out -> out.write(1));
+      assertThat(BackupKind.DATA.latestFirst(store)).isEmpty();
+    }
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void aSharedFileOutlivesTheBackupThatWroteIt() throws Exception {
+    try (var store = new FolderStore(directory)) {
+      try (var draft = store.begin(Progress.none())) {
+        draft.write("file", out -> out.write(1));
+        draft.publish("old");
+      }
+      try (var draft = store.begin(Progress.none())) {
+        draft.share("old", "file");
+        draft.publish("new");
+      }
+      store.delete(BackupKind.DATA, List.of("old"), Progress.none());
+      assertThat(store.contents("new").holds("file", Sha256.hex(new byte[] {1}))).isTrue();
+    }
+  }
+}

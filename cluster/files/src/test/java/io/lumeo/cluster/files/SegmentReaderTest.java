@@ -1,0 +1,86 @@
+package io.lumeo.cluster.files;
+
+import static io.lumeo.testing.ScriptedNetwork.errorOf;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.MasterClient;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Replica;
+import io.lumeo.cluster.protocol.Segment;
+import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.testing.ScriptedNetwork;
+import io.lumeo.testing.SimulatedClock;
+import io.lumeo.testing.SimulatedLoop;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class SegmentReaderTest {
+  private static final MemorySegment GOOD = MemorySegment.ofArray(new byte[] {1, 2});
+  private static final MemorySegment CORRUPT = MemorySegment.ofArray(new byte[] {1, 3});
+  private static final List<Replica> REPLICAS =
+      List.of(new Replica("a", "a", "host-a", false), new Replica("b", "b", "host-b", false));
+
+  private final SimulatedClock clock = new SimulatedClock();
+  private final SimulatedLoop loop = new SimulatedLoop(clock, new Random(1));
+  private final ScriptedNetwork network = new ScriptedNetwork();
+  private final SegmentReader reader =
+      new SegmentReader(
+          new Surroundings(
+              loop,
+              network,
+              new MasterClient(loop, network, List.of("master")),
+              "host-a",
+              Geometry.STANDARD,
+              Timings.STANDARD));
+  private final Segment segment =
+      new Segment(1, 2, new Redundancy(2, null), new Slot(0, 1, 1, false, REPLICAS), null);
+  private final Chunk chunk = new Chunk(0, segment, 0, 2, Checksums.ofChunk(GOOD));
+
+  @Test
+  void aChecksumMismatchFallsBackToTheNextReplica() {
+    var read = reader.read(chunk);
+    answer(CORRUPT);
+    answer(GOOD);
+    assertThat(read).isCompletedWithValue(GOOD);
+  }
+
+  @Test
+  void corruptDataIsNeverReturned() {
+    var read = reader.read(chunk);
+    answer(CORRUPT);
+    answer(CORRUPT);
+    assertThat(errorOf(read)).isEqualTo(Code.DAMAGED);
+  }
+
+  @Test
+  void anUnreachableReplicaIsNotCountedAsDamagedAndIsAskedLast() {
+    var read = reader.read(chunk);
+    assertThat(network.pending()).containsExactly("a");
+    network.next().fail(Code.UNREACHABLE);
+    answer(CORRUPT);
+    assertThat(errorOf(read)).isEqualTo(Code.FAILED);
+    assertThat(reader.read(chunk)).isNotDone();
+    assertThat(network.pending()).containsExactly("b");
+  }
+
+  @Test
+  void aCheckNamesTheCorruptReplica() {
+    var check = reader.check(chunk);
+    answer(GOOD);
+    answer(CORRUPT);
+    assertThat(check.resultNow())
+        .allMatch(Flaw::silent)
+        .extracting(Flaw::node)
+        .containsExactly("b");
+  }
+
+  private void answer(MemorySegment bytes) {
+    network.next().answer(new DatanodeRequest.Data(bytes));
+  }
+}

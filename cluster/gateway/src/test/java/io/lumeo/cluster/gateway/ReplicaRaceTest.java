@@ -1,0 +1,50 @@
+package io.lumeo.cluster.gateway;
+
+import static io.lumeo.testing.ScriptedNetwork.errorOf;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Slot;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class ReplicaRaceTest {
+  private final GatewayFixture gateway = new GatewayFixture();
+  private final CompletableFuture<Done> result =
+      ReplicaRace.run(
+          gateway.context, new DatanodeRequest.Ping(null), GatewayFixture.REPLICAS, () -> {});
+
+  @Test
+  void aSlowReplicaIsOvertakenAndAvoidedForAWhile() {
+    assertThat(gateway.network.next().address()).isEqualTo("a");
+    assertThat(gateway.network.pending()).isEmpty();
+    gateway.clock.advance(Duration.ofMillis(150));
+    gateway.network.next().answer(Done.DONE);
+    assertThat(result).isCompleted();
+    assertThat(preferred()).isEqualTo("b");
+    gateway.clock.advance(Duration.ofMillis(6000));
+    assertThat(preferred()).isEqualTo("a");
+  }
+
+  @Test
+  void dataIsDamagedIfEveryReplicaSaysSo() {
+    gateway.network.next().fail(Code.DAMAGED);
+    gateway.network.next().fail(Code.DAMAGED);
+    assertThat(errorOf(result)).isEqualTo(Code.DAMAGED);
+  }
+
+  @Test
+  void anUnreachableReplicaMayStillBeIntact() {
+    gateway.network.next().fail(Code.UNREACHABLE);
+    gateway.network.next().fail(Code.DAMAGED);
+    assertThat(errorOf(result)).isEqualTo(Code.UNREACHABLE);
+  }
+
+  private String preferred() {
+    var slot = new Slot(0, 1, 1, false, GatewayFixture.REPLICAS);
+    return gateway.context.datanodes().forReading(slot).getFirst().node();
+  }
+}

@@ -1,0 +1,74 @@
+package io.lumeo.cluster.protocol;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class MasterClientTest {
+  private static final Request<Done> REQUEST = new MasterRequest.Release(new Lease("v", 1));
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+  private final ManualLoop loop = new ManualLoop();
+  private final List<String> asked = new ArrayList<>();
+  private final Map<String, CompletableFuture<?>> replies =
+      new HashMap<>(Map.of("c", CompletableFuture.completedFuture(Done.DONE)));
+  private final MasterClient client = new MasterClient(loop, this::send, List.of("a", "b", "c"));
+
+  @Test
+  void triesTheMastersInTurnAndRemembersTheLeader() {
+    assertThat(call()).isCompleted();
+    assertThat(call()).isCompleted();
+    assertThat(asked).containsExactly("a", "b", "c", "c");
+  }
+
+  @Test
+  void followsALeaderHint() {
+    replies.put(
+        "a", CompletableFuture.failedFuture(new ClusterException(Code.NOT_LEADER, "", "c")));
+    assertThat(call()).isCompleted();
+    assertThat(asked).containsExactly("a", "c");
+  }
+
+  @Test
+  void doesNotRetryARefusal() {
+    replies.put("a", ClusterException.failure(Code.DENIED, ""));
+    assertThat(ClusterException.of(call().exceptionNow()).code()).isEqualTo(Code.DENIED);
+    assertThat(asked).containsExactly("a");
+  }
+
+  @Test
+  void givesUpAtTheTimeout() {
+    replies.clear();
+    assertThat(ClusterException.of(call().exceptionNow()).code()).isEqualTo(Code.UNREACHABLE);
+    assertThat(loop.nanos()).isEqualTo(TIMEOUT.toNanos());
+  }
+
+  @Test
+  void aHedgedCallDoesNotWaitForASilentMaster() {
+    replies.put("a", new CompletableFuture<>());
+    var result = client.callHedged(REQUEST, Duration.ofMillis(100), TIMEOUT, TIMEOUT);
+    loop.runUntilIdle();
+    assertThat(result).isCompleted();
+  }
+
+  private CompletableFuture<Done> call() {
+    var result = client.call(REQUEST, TIMEOUT, TIMEOUT);
+    loop.runUntilIdle();
+    return result;
+  }
+
+  @SuppressWarnings("unchecked") // every reply is Done
+  private <R extends Record> CompletableFuture<R> send(
+      String address, Request<R> request, Duration timeout) {
+    asked.add(address);
+    return (CompletableFuture<R>)
+        replies.getOrDefault(address, ClusterException.failure(Code.UNREACHABLE, ""));
+  }
+}
