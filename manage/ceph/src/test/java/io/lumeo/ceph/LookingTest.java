@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
@@ -147,6 +148,22 @@ class LookingTest {
           assertThat(symptom.detail()).isEqualTo(words + "?; in detail");
           assertThat(symptom.advice().getFirst().text()).startsWith("ceph ");
         });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MON_DOWN", "MON_CLOCK_SKEW", "OSD_NEARFULL", "OSD_SCRUB_ERRORS"})
+  void aClusterWideCheckIsAWarningUnlessMutedOrReplicasAreMissing(String code)
+      throws StorageFailure {
+    warn(code, "summary", true);
+    assertThat(poolStates()).containsOnly(Health.State.OK);
+    warn(code, "summary", false);
+    assertThat(poolStates()).containsOnly(Health.State.WARNING);
+    warn("PG_DEGRADED", "summary", false);
+    assertThat(poolStates()).containsOnly(Health.State.DEGRADED);
+  }
+
+  private List<Health.State> poolStates() throws StorageFailure {
+    return ceph.system().inventory().pools().stream().map(pool -> pool.health().state()).toList();
   }
 
   @Test

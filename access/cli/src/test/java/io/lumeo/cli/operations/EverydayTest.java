@@ -184,6 +184,24 @@ class EverydayTest {
   }
 
   @Test
+  void aDryRunWarnsOfAnotherSectorSize() {
+    var disks = HostFixture.example();
+    lumeo.addHost("db1", disks);
+    lumeo.addHost(
+        "db2",
+        ScriptedCommands.answering(command ->
+            command.arguments().contains("--getss")
+                ? ScriptedCommands.success("4096\n")
+                : disks.run(command)));
+    assertThat(lumeo.ok("snapshot copy photos@monday db1:vg/pool --dry-run"))
+        .doesNotContain("sector");
+    assertThat(lumeo.ok("snapshot copy photos@monday db2:vg/pool --dry-run"))
+        .contains("sector", "512", "4096");
+    assertThat(lumeo.ok("volume copy photos db2:vg/pool --dry-run"))
+        .contains("sector", "512", "4096");
+  }
+
+  @Test
   void aCopyOverSshNeedsNoConfiguration() throws IOException {
     var db1 = HostFixture.example();
     var device = folder.resolve("device");

@@ -56,6 +56,7 @@ final class Fleet {
   long poolUsedBytes = 50 * GIB;
   long metadataUsedBytes = GIB / 10;
   Health poolHealth = Health.ok();
+  boolean isInventoryCheap;
   Pool.@Nullable SelfExtension selfExtension;
   final List<Volume> volumes = new ArrayList<>();
 
@@ -239,7 +240,8 @@ final class Fleet {
 
   HostSetup setup(Commands commands, Optional<BlockDevices> devices) {
     var settings = new HostSettings(name, new HostSettings.LocalLvm(Duration.ofMinutes(2)));
-    return new HostSetup(settings, new Unasked(name, spaces, symptoms), commands, false, devices);
+    return new HostSetup(
+        settings, new Unasked(name, spaces, symptoms, isInventoryCheap), commands, false, devices);
   }
 
   static Commands nothing() {
@@ -248,7 +250,11 @@ final class Fleet {
 
   /// Storage that whoever watches asks for two things only: for all others it sees what the agent
   /// has seen.
-  private record Unasked(String name, @Nullable List<SnapshotSpace> spaces, List<Symptom> symptoms)
+  private record Unasked(
+      String name,
+      @Nullable List<SnapshotSpace> spaces,
+      List<Symptom> symptoms,
+      boolean isInventoryCheap)
       implements StorageSystem {
     @Override
     public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {

@@ -22,6 +22,7 @@ import io.lumeo.forecasts.Samples;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.storage.Health;
 import io.lumeo.storage.Symptom;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -173,6 +174,48 @@ class WatchTest {
       station.hosts.add(host);
       station.poll();
       assertThat(station.told().toString()).contains("--data 198G");
+    }
+  }
+
+  @Test
+  void aHealthChangeIsEvaluatedWithoutWaitingForTheNextRound() throws Exception {
+    try (var station = station(TOLD)) {
+      var host = Fleet.host("db1");
+      host.isInventoryCheap = true;
+      station.hosts.add(host);
+      station.poll();
+
+      host.poolHealth = new Health(Health.State.FAILED, "no leader");
+      station.watch.look(host.seen(station.now));
+      assertThat(station.watch.statuses().of("db1")).isEqualTo(Status.CRITICAL);
+
+      host.poolHealth = Health.ok();
+      station.watch.look(host.seen(station.now));
+      assertThat(station.watch.statuses().of("db1")).isEqualTo(Status.OK);
+    }
+  }
+
+  /// A cluster reports size 0 while it waits for its datanodes.
+  @Test
+  void aPoolOfSizeZeroIsNeitherFullNorFillingWhenItReturns() throws Exception {
+    try (var station = station(TOLD)) {
+      var host = Fleet.host("db1");
+      host.poolBytes = 0;
+      host.poolUsedBytes = 0;
+      station.hosts.add(host);
+      station.polls(10);
+      assertThat(station.watch.alerts()).isEmpty();
+      var series = new SeriesKey("db1", Fleet.POOL, Measure.DATA_USED);
+      assertThat(Capacity.of(host.inventory(station.now)))
+          .extracting(Capacity::series)
+          .doesNotContain(series);
+      assertThat(new HostMonitor((_, _) -> Map.of()).note(host.seen(station.now)).values())
+          .doesNotContainKey(series);
+
+      station.hosts.set(0, Fleet.host("db1"));
+      station.polls(10);
+      assertThat(station.watch.alerts()).isEmpty();
+      assertThat(station.told()).isEmpty();
     }
   }
 
