@@ -92,7 +92,6 @@
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
     <ratis.version>3.3.0</ratis.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <conscrypt.version>2.9.0</conscrypt.version>
 
     <!-- Tests -->
     <junit.version>6.1.3</junit.version>
@@ -184,11 +183,6 @@
         <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
-        <groupId>org.conscrypt</groupId>
-        <artifactId>conscrypt-openjdk-uber</artifactId>
-        <version>${conscrypt.version}</version>
-      </dependency>
-      <dependency>
         <groupId>org.snakeyaml</groupId>
         <artifactId>snakeyaml-engine</artifactId>
         <version>${snakeyaml-engine.version}</version>
@@ -196,6 +190,11 @@
       <dependency>
         <groupId>org.slf4j</groupId>
         <artifactId>slf4j-api</artifactId>
+        <version>${slf4j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.slf4j</groupId>
+        <artifactId>slf4j-jdk-platform-logging</artifactId>
         <version>${slf4j.version}</version>
       </dependency>
       <dependency>

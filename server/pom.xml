@@ -13,8 +13,6 @@
   <description>The process: configuration, wiring, start, stop.</description>
   <properties>
     <jacoco.skip>true</jacoco.skip>
-    <!-- On the class path of a cluster's processes only. -->
-    <cluster.libraries>org.apache.ratis,org.bouncycastle,org.conscrypt</cluster.libraries>
   </properties>
   <dependencies>
     <dependency>
@@ -57,6 +55,12 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Routes System.Logger to SLF4J. -->
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-jdk-platform-logging</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <!-- Named in logging.properties. -->
@@ -148,20 +152,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <excludeGroupIds>${cluster.libraries}</excludeGroupIds>
               <outputDirectory>${project.basedir}/target/lumeo/lib</outputDirectory>
-            </configuration>
-          </execution>
-          <execution>
-            <id>lib-cluster</id>
-            <phase>package</phase>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <includeGroupIds>${cluster.libraries}</includeGroupIds>
-              <outputDirectory>${project.basedir}/target/lumeo/lib/cluster</outputDirectory>
             </configuration>
           </execution>
           <execution>

@@ -25,10 +25,6 @@
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.conscrypt</groupId>
-      <artifactId>conscrypt-openjdk-uber</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>testing</artifactId>
       <scope>test</scope>

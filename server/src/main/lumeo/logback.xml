@@ -10,7 +10,7 @@
     <logger name="io.lumeo.rest" level="debug"/>
     <logger name="io.lumeo.nbd" level="debug"/>
 -->
-<configuration scan="${lumeo.stays:-false}" scanPeriod="10 seconds">
+<configuration scan="${lumeo.daemon:-false}" scanPeriod="10 seconds">
   <appender name="lines" class="io.lumeo.server.LogAppender">
     <target>System.err</target>
     <encoder class="io.lumeo.server.LogLine"/>

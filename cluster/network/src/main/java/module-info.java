@@ -6,7 +6,6 @@ module io.lumeo.cluster.network {
   requires transitive io.lumeo.cluster.protocol;
   requires org.bouncycastle.pkix;
   requires org.bouncycastle.provider;
-  requires org.conscrypt;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.network;

@@ -1,7 +1,6 @@
 package io.lumeo.server;
 
 import io.lumeo.agent.watch.Watch;
-import io.lumeo.buckets.S3Store;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
@@ -10,8 +9,6 @@ import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.AllCommands;
 import io.lumeo.cli.operations.ProcessEnvironment;
-import io.lumeo.cli.pools.QuickStart;
-import io.lumeo.cluster.network.Cryptography;
 import io.lumeo.cluster.protocol.Peer;
 import java.util.List;
 import java.util.stream.Stream;
@@ -21,20 +18,12 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
-    var exitCode = QuickStart.run(Console.system(), arguments);
-    if (exitCode.isPresent()) {
-      exit(exitCode.getAsInt());
-    } else {
-      run(ProcessEnvironment.real(), arguments);
-    }
+    run(ProcessEnvironment.real(), arguments);
   }
 
   /// Does what the words say, as the last thing that the process does.
   static void run(ProcessEnvironment environment, String[] typed) {
     var arguments = Lumeo.words(typed);
-    if (List.of(arguments).contains("bucket") && S3Store.usesTls(environment.environment())) {
-      Cryptography.register();
-    }
     var console = Console.system();
     var shutdown = new Shutdown();
     var entries = entries(environment, console, shutdown);
@@ -45,24 +34,7 @@ public final class Main {
     } finally {
       shutdown.ended(exitCode); // or an Error would leave the hook, and so the process, waiting
     }
-    exit(exitCode);
-  }
-
-  /// Returns if the end of this thread ends the process just as well: `System.exit` first opens
-  /// every archive in search of a logger, and starts it.
-  private static void exit(int exitCode) {
-    if (exitCode != ExitCode.OK.code() || othersKeepItAlive()) {
-      System.exit(exitCode);
-    }
-  }
-
-  private static boolean othersKeepItAlive() {
-    for (var thread : Thread.getAllStackTraces().keySet()) {
-      if (!thread.isDaemon() && !thread.equals(Thread.currentThread())) {
-        return true;
-      }
-    }
-    return false;
+    System.exit(exitCode);
   }
 
   /// All commands.
@@ -84,19 +56,12 @@ public final class Main {
             () -> new LoginCommand(environment, console));
     return Stream.of(
             List.of(up, serve, login),
-            AllCommands.entries(
-                environment,
-                console,
-                stop,
-                // Referenced only when an agent starts: it loads logging, which scans all archives
-                // for a backend.
-                state -> Watch.factory(Version.current()).create(state)),
+            AllCommands.entries(environment, console, stop, Watch.factory(Version.current())),
             clusterProcesses(environment, console, stop))
         .flatMap(List::stream)
         .toList();
   }
 
-  /// `bin/lumeo` gives those that need them the libraries in `lib/cluster`.
   private static List<Entry> clusterProcesses(
       ProcessEnvironment environment, Console console, StopSignal stop) {
     return List.of(

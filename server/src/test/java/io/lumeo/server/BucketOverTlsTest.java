@@ -7,7 +7,6 @@ import io.lumeo.buckets.BucketUrl;
 import io.lumeo.buckets.ObjectStore;
 import io.lumeo.buckets.S3Store;
 import io.lumeo.cluster.network.Credentials;
-import io.lumeo.cluster.network.Cryptography;
 import io.lumeo.cluster.node.ClusterFolder;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.storage.StorageFailure;
@@ -15,39 +14,22 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.Security;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import javax.net.ssl.SSLContext;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/// A bucket's server is trusted by the same rules with the JDK's TLS and with BoringSSL.
-@Isolated("it changes the providers of the process")
+/// The S3 client verifies the server's certificate chain and host name.
 class BucketOverTlsTest {
   @TempDir Path folder;
 
-  @AfterEach
-  void unregister() {
-    System.clearProperty("lumeo.boringssl");
-    Security.removeProvider("Conscrypt");
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"SunJSSE", "Conscrypt"})
-  void itsAuthorityAndItsNameMustBeRight(String provider)
+  @Test
+  void itsAuthorityAndItsNameMustBeRight()
       throws IOException, GeneralSecurityException, StorageFailure {
     var ours = certificates("ours");
     var others = certificates("others");
-    System.setProperty("lumeo.boringssl", String.valueOf(provider.equals("Conscrypt")));
-    Cryptography.register();
-    assertThat(SSLContext.getInstance("TLS").getProvider().getName()).isEqualTo(provider);
-
     try (var server = new EmptyBucket(Credentials.load(ours))) {
       assertThat(list(server.url(), ours)).isEmpty();
 

@@ -179,13 +179,6 @@ final class LumeoProcess implements AutoCloseable {
     return run(in(workingDirectory, command(List.of(words))));
   }
 
-  /// The same, telling in a file which classes were loaded for it.
-  static Outcome runIn(Path workingDirectory, Path classes, String... words) throws Exception {
-    var command = in(workingDirectory, command(Main.class, List.of(words)));
-    command.environment().put("JDK_JAVA_OPTIONS", "-Xlog:class+load:file=" + classes);
-    return run(command);
-  }
-
   private static Outcome run(ProcessBuilder command) throws Exception {
     var process = command.start();
     process.getOutputStream().close();

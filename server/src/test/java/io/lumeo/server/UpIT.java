@@ -78,15 +78,9 @@ class UpIT {
           .contains("<host transport='unix' socket='" + socket + "'/>");
       assertThat(up.signal("TERM")).isZero();
     }
-    var classes = scratch.resolve("classes");
-    var list = LumeoProcess.runIn(scratch, classes, "volume", "list");
+    var list = LumeoProcess.runIn(scratch, "volume", "list");
     assertThat(list.exitCode()).as(list.output()).isZero();
     assertThat(list.output()).as("without the server").contains("vol0");
-    assertThat(classes)
-        .content()
-        .contains("io.lumeo.thin.Pool ")
-        .as("the log, when there is nothing to say")
-        .doesNotContain("org.slf4j.", "ch.qos.logback.", "java.util.logging.");
   }
 
   @Test

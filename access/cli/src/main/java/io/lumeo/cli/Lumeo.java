@@ -13,7 +13,6 @@ import java.io.StringWriter;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -78,13 +77,13 @@ public final class Lumeo {
   static final class VersionLine implements IVersionProvider {
     @Override
     public String[] getVersion() {
-      return new String[] {Version.line()};
+      return new String[] {"lumeo " + Version.current()};
     }
   }
 
   private final Console console;
 
-  public Lumeo(Console console) {
+  Lumeo(Console console) {
     this.console = console;
   }
 
@@ -102,21 +101,10 @@ public final class Lumeo {
     return Shortcuts.expand(List.of(typed)).toArray(String[]::new);
   }
 
-  /// Does what the words say, and returns the exit code. If the property `lumeo.syntax` names a
-  /// file that [SyntaxWriter] has written for these entries, most commands start without picocli.
+  /// Runs a command line and returns its exit code.
   ///
   /// @param entries all commands but `completion`
   public static int run(Console console, List<Entry> entries, String... words) {
-    var file = System.getProperty("lumeo.syntax");
-    try {
-      var lines = file == null ? "" : Files.readString(Path.of(file));
-      var parsed = QuickParser.parse(lines, entries, List.of(words));
-      if (parsed.isPresent()) {
-        return parsed.get().call();
-      }
-    } catch (Exception e) {
-      return new Lumeo(console).fail(e);
-    }
     return commandLine(console, entries, words).execute(words);
   }
 
@@ -136,16 +124,12 @@ public final class Lumeo {
     boolean alone = !called.isEmpty() && !called.equals(COMPLETION) && called.equals(arguments[0]);
     var rest = alone ? List.of(arguments).subList(1, arguments.length) : List.<String>of();
     var verb = rest.isEmpty() ? "" : called + " " + rest.getFirst();
-    boolean isVerbAnEntry = entries.stream().anyMatch(entry -> entry.name().equals(verb));
     for (var entry : entries) {
       if (alone && !called.equals(entry.parent())) {
         continue;
       }
       boolean made = List.of(called, verb).contains(entry.name()) || called.equals(COMPLETION);
       var command = new CommandLine(made ? entry.command().get() : CommandSpec.create());
-      if (!isVerbAnEntry || entry.name().equals(verb)) {
-        addMethods(command, entry.name().equals(called) ? rest : List.of());
-      }
       var usage = command.getCommandSpec().name(entry.ownName()).usageMessage();
       usage.description(
           Stream.concat(Stream.of(entry.description()), Arrays.stream(usage.description()))
@@ -171,28 +155,6 @@ public final class Lumeo {
       return Address.parse(word);
     } catch (IllegalArgumentException e) {
       throw new CommandLine.TypeConversionException(String.valueOf(e.getMessage()));
-    }
-  }
-
-  /// Adds the command methods of groups that say `addMethodSubcommands = false`: the one that
-  /// `words` name, or all if they name none. Picocli takes milliseconds for each.
-  private static void addMethods(CommandLine group, List<String> words) {
-    var next = words.isEmpty() ? "" : words.getFirst();
-    var inner = group.getSubcommands().get(next);
-    if (inner != null) {
-      addMethods(inner, words.subList(1, words.size()));
-      return;
-    }
-    group.getSubcommands().values().forEach(each -> addMethods(each, List.of()));
-    if (!group.getCommandSpec().isAddMethodSubcommands()) {
-      var all = CommandLine.getCommandMethods(group.getCommand().getClass(), null);
-      var named =
-          all.stream()
-              .filter(method -> method.getAnnotation(Command.class).name().equals(next))
-              .toList();
-      for (var method : named.isEmpty() ? all : named) {
-        group.addSubcommand(new CommandLine(method));
-      }
     }
   }
 
@@ -356,7 +318,7 @@ public final class Lumeo {
   }
 
   /// Tells why a command has failed; returns its exit code.
-  public int fail(Exception e) {
+  int fail(Exception e) {
     if (e instanceof Declined declined) {
       console.warn(String.valueOf(declined.getMessage()));
       return ExitCode.UNEXPECTED.code();

@@ -3,13 +3,10 @@ package io.lumeo.cli;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Aliases and hints for the words that people guess first. A word with one meaning runs that
-/// command; one with several names them. `bin/lumeo` chooses its cache before this runs, so it must
-/// know any alias of a command that lists or opens the state.
+/// command; one with several names them.
 final class Shortcuts {
-  private static final String LVM = "lumeo lvm ";
 
   private Shortcuts() {}
 
@@ -90,10 +87,6 @@ final class Shortcuts {
   ///
   /// @param parent the whole command that it follows: `lumeo lvm volume`
   static Optional<String> hint(String parent, String word) {
-    var successor = successor(parent + " " + word);
-    if (successor != null) {
-      return Optional.of("it is 'lumeo %s' now, for every kind of storage".formatted(successor));
-    }
     if (parent.equals("lumeo grow")) {
       return Optional.of("'lumeo volume resize' grows a volume, 'lumeo pool extend' a pool");
     }
@@ -123,22 +116,5 @@ final class Shortcuts {
               "'lumeo doctor' says what is wrong, 'lumeo pool check' checks a pool's metadata";
           default -> null;
         });
-  }
-
-  /// The shared command that replaced one of `lumeo lvm`.
-  private static @Nullable String successor(String command) {
-    return switch (command.startsWith(LVM) ? command.substring(LVM.length()) : "") {
-      case "trash", "snapshot create", "volume trim", "volume rename", "pool extend", "pool set" ->
-          command.substring(LVM.length());
-      case "volume create" -> "volume create POOL/NAME SIZE";
-      case "volume extend" -> "volume resize";
-      case "volume remove" -> "volume delete";
-      case "volume tag" -> "volume set --add-tag";
-      case "snapshot clone" -> "volume clone";
-      case "snapshot merge" -> "snapshot rollback --consume";
-      case "pool discard" -> "pool set --discard";
-      case "pool autoextend" -> "pool set --auto-extend-at";
-      default -> null;
-    };
   }
 }

@@ -5,20 +5,9 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-/// Lumeo's version. It has no dependencies, so a program that asks before each use of `lumeo` makes
-/// the JVM load only this class.
+/// Lumeo's version.
 public final class Version {
   private Version() {}
-
-  /// `lumeo --version`, where there is nothing else on the command line.
-  public static void main(String[] arguments) {
-    System.out.println(line());
-  }
-
-  /// What `lumeo --version` prints.
-  static String line() {
-    return "lumeo " + current();
-  }
 
   /// The version of the build, such as `0.1.0`.
   public static String current() {

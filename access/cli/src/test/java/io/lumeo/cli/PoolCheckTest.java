@@ -2,9 +2,11 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.agent.watch.Watch;
 import io.lumeo.cli.CommandLineFixture.Outcome;
+import io.lumeo.cli.operations.AllCommands;
 import io.lumeo.cli.operations.PoolConfiguration;
-import io.lumeo.cli.pools.QuickStart;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.testing.MetadataFile;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;
@@ -22,8 +24,6 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Check, dump, repair and restore as commands: what they say, how they end, and what they leave.
 class PoolCheckTest {
@@ -257,47 +257,17 @@ class PoolCheckTest {
   }
 
   @Test
-  void theQuickStartDoesWhatPicocliDoes() throws IOException {
-    var foreign = Files.writeString(directory.resolve("foreign"), "no pool");
-    for (var verb : List.of("check", "dump")) {
-      for (var rest :
-          List.of("", "--dir " + directory, "--meta " + metadata.path(), "" + foreign)) {
-        var words = "pool %s %s".formatted(verb, rest).strip().split(" ", -1);
-        var out = new StringWriter();
-        var err = new StringWriter();
-
-        int exitCode = QuickStart.run(console(out, err), words).orElseThrow();
-
-        assertThat(new Outcome(exitCode, out.toString(), err.toString()))
-            .isEqualTo(CommandLineFixture.run(null, words));
-      }
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "pool",
-        "pool list",
-        "config check",
-        "pool check -h",
-        "pool check -o json",
-        "pool check a b c",
-        "pool dump @words"
-      })
-  void allElseIsLeftToPicocli(String line) {
-    var console = console(Writer.nullWriter(), Writer.nullWriter());
-    assertThat(QuickStart.run(console, line.split(" ", -1))).isEmpty();
-  }
-
-  @Test
   void aDumpThatCannotBeWrittenFails() throws IOException {
     var closed = Writer.nullWriter();
     closed.close();
     var err = new StringWriter();
 
-    assertThat(QuickStart.run(console(closed, err), "pool", "dump", "" + metadata.path()))
-        .hasValue(1);
+    var console = console(closed, err);
+    var entries =
+        AllCommands.entries(
+            ProcessEnvironment.real(), console, StopSignal.NEVER, Watch.factory("1"));
+
+    assertThat(Lumeo.run(console, entries, "pool", "dump", "" + metadata.path())).isEqualTo(1);
     assertThat(err.toString()).contains("could not be written");
   }
 

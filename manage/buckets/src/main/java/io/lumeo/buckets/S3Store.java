@@ -111,11 +111,6 @@ public final class S3Store implements ObjectStore, AutoCloseable {
     return new S3Store(place, new AwsVariables(environment), clock, FIRST_PAUSE);
   }
 
-  /// Whether the endpoint of the `AWS_*` variables is asked over TLS.
-  public static boolean usesTls(Function<String, Optional<String>> environment) {
-    return new AwsVariables(environment).usesTls();
-  }
-
   @Override
   public String name() {
     return place.toString();

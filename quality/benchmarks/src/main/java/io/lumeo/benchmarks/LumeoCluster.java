@@ -15,7 +15,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 final class LumeoCluster implements VolumeCluster {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final Duration POLL = Duration.ofMillis(100);
-  private static final int USAGE_ERROR = 2;
   private static final VolumeChange.Options THREE_REPLICAS =
       new VolumeChange.Options(3, 1, false, null, false);
 
@@ -46,8 +44,6 @@ final class LumeoCluster implements VolumeCluster {
 
   @Override
   public Duration start() throws IOException, InterruptedException {
-    // The first node after a build makes the AOT cache, even one that is given no configuration.
-    Program.run(Set.of(USAGE_ERROR), List.of(lumeo.toString(), "cluster", "master"));
     var log = folder.resolveSibling("up.log");
     long began = System.nanoTime();
     program =

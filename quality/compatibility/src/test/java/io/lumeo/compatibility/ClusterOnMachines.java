@@ -65,7 +65,7 @@ final class ClusterOnMachines implements AutoCloseable {
     processes = new ProcessCluster(layout, node -> machine(node).enter(), logs);
     nodes().forEach(node -> processes.install(node, launcher));
     nodes().forEach(this::start);
-    // The first node of a build creates the AOT caches, which takes minutes on a busy machine.
+    // The first node of a build creates the AOT cache, which takes minutes on a busy machine.
     awaitThat(Timeouts.LONG_JOB, this::status);
     awaitWhole();
   }

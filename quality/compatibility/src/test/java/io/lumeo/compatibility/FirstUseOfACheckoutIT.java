@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// `bin/lumeo` in a fresh checkout: it has Maven build what it runs, once, and again when a source
 /// of what it runs has changed; and what it built starts from an AOT cache.
@@ -84,12 +84,12 @@ class FirstUseOfACheckoutIT {
         #!/usr/bin/env bash
         set -e
         echo "$@" >>%1$s
-        [ -d server/target/lumeo/lib ] || cp -r %2$s/lib %2$s/log*.* server/target/lumeo
+        [ -d server/target/lumeo/lib ] || cp -r %2$s/lib %2$s/jvm %2$s/log*.* server/target/lumeo
         """
             .formatted(calls, BUILT));
   }
 
-  /// Its caches are not made: the next test looks at those of this checkout, made the same way.
+  /// Its cache is not made: the next test looks at that of this checkout, made the same way.
   @Test
   void theRealMavenBuildsWhatServes() throws IOException {
     var console = Path.of("access/console/node_modules"); // what npm has brought once
@@ -119,28 +119,21 @@ class FirstUseOfACheckoutIT {
 
   /// With `AOTMode=on` a JVM refuses to start unless it can use the cache that it is given.
   @ParameterizedTest
-  @CsvSource({
-    "volume --help, commands",
-    "up --help, server",
-    "agent --help, agent",
-    "policy list --help, lists",
-    "pool status --help, lists",
-    "policy run --help, agent",
-    "snapshot create --host here --help, agent"
-  })
-  void itStartsFromTheCacheForItsCommand(String command, String cache) {
+  @ValueSource(
+      strings = {"volume", "up", "agent", "cluster master", "cluster datanode", "cluster gateway"})
+  void everyRoleStartsFromTheCache(String command) {
     var said =
         Tool.of(LumeoUp.command())
             .with("JAVA_HOME", System.getProperty("java.home"))
             .with(Launcher.OPTIONS_VARIABLE, "-XX:AOTMode=on -Xlog:aot")
-            .run((Object[]) command.split(" ", -1))
+            .run((Object[]) (command + " --help").split(" ", -1))
             .expectSuccess();
 
-    assertThat(said.stdout()).contains("Opened AOT cache %s/%s-".formatted(BUILT, cache), "Usage:");
+    assertThat(said.stdout()).contains("Opened AOT cache %s/lumeo-".formatted(BUILT), "Usage:");
   }
 
   @Test
-  void ofTwoFirstRunsAtOnceOneMakesTheCaches() throws Exception {
+  void ofTwoFirstRunsAtOnceOneMakesTheCache() throws Exception {
     buildWithoutTraining();
     var trainings = scratch.resolve("trainings");
     var lumeo = counting();
@@ -149,7 +142,7 @@ class FirstUseOfACheckoutIT {
         scratch.resolve("java/bin/java"),
         """
         #!/bin/sh
-        case $* in *RecentClasses*) ;; *) exit 0 ;; esac
+        case $* in *Training*) ;; *) exit 0 ;; esac
         echo once >>%1$s
         until [ "$(wc -l <%1$s)" -gt 1 ] || grep -q -- "-> FLOCK .*:$(stat -c %%i %2$s) " /proc/locks; do :; done
         """
@@ -251,6 +244,7 @@ class FirstUseOfACheckoutIT {
         .run(
             "-r",
             BUILT.resolve("lib"),
+            BUILT.resolve("jvm"),
             BUILT.resolve("logback.xml"),
             BUILT.resolve("logging.properties"),
             built)

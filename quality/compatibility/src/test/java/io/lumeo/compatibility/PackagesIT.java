@@ -97,35 +97,17 @@ class PackagesIT {
     Tool.named("tar")
         .run("-xf", find(dist(true), "lumeo-*.tar.gz"), "--strip-components=1", "-C", home)
         .expectSuccess();
-    var strict = Tool.of(List.of(home.resolve("runtime/bin/java").toString()));
-    try (var caches = Files.newDirectoryStream(home, "server-*.aot")) {
-      strict
-          .run(
-              "--enable-native-access=ALL-UNNAMED",
-              "-XX:+UseSerialGC",
-              "-XX:AOTMode=on",
-              "-XX:AOTCache=" + caches.iterator().next(),
-              "-cp",
-              classPath(home),
-              "io.lumeo.server.Main",
-              "--version")
-          .expectSuccess();
-    }
     var lumeo =
         Tool.of(List.of(home.resolve("bin/lumeo").toString()))
             .with(Launcher.OPTIONS_VARIABLE, "-XX:AOTMode=on -Xlog:aot");
     assertThat(lumeo.run("volume", "list", "--help").expectSuccess().stdout())
-        .contains("Opened AOT cache " + home.resolve("lists-own.aot"));
-    assertThat(lumeo.run("client", "list", "--help").expectSuccess().stdout())
-        .contains("Opened AOT cache " + home.resolve("cluster-lists-own.aot"));
+        .contains("Opened AOT cache " + home.resolve("lumeo-own.aot"));
   }
 
-  private static String classPath(Path home) throws IOException {
-    var jars = new TreeSet<String>();
-    try (var files = Files.newDirectoryStream(home.resolve("lib"), "*.jar")) {
-      files.forEach(file -> jars.add(file.toString()));
+  private static List<String> jars(Path home) throws IOException {
+    try (var files = Files.list(home.resolve("lib"))) {
+      return files.map(Path::toString).sorted().toList();
     }
-    return String.join(":", jars);
   }
 
   private static void serves(Tool lumeo, Path directory) {
@@ -151,7 +133,7 @@ class PackagesIT {
                 .expectSuccess()
                 .stdout());
     var needed = new TreeSet<String>();
-    for (var jar : classPath(home).split(":", -1)) {
+    for (var jar : jars(home)) {
       for (var module : ModuleFinder.of(Path.of(jar)).findAll()) {
         module.descriptor().requires().stream()
             .filter(required -> !required.modifiers().contains(Modifier.STATIC))

@@ -7,7 +7,6 @@ import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +62,8 @@ class ScriptsIT {
     var home = scratch.resolve("lumeo");
     Files.createDirectories(home.resolve("lib"));
     Files.createFile(home.resolve("lib/server.jar"));
-    Files.createFile(home.resolve("server-25.0.1+8.aot"));
+    Files.createFile(home.resolve("lumeo-25.0.1+8.aot"));
+    real("readlink");
     Files.createDirectories(home.resolve("bin"));
     return Files.copy(Repository.path(Path.of("bin/lumeo")), home.resolve("bin/lumeo"));
   }
@@ -126,101 +126,35 @@ class ScriptsIT {
   void aJdkThatIsOnlyOnThePathIsFound() throws IOException {
     var home = jdk("somewhere/else", "25.0.1+8");
     Files.createSymbolicLink(programs.resolve("java"), home.resolve("bin/java"));
-    real("readlink");
     assertThat(run(installed(), root()).expectSuccess().stdout()).isEqualTo(home + "\n");
-  }
-
-  /// A JVM for a moment does without the second compiler, and so does the agent, which is to be
-  /// small and does little; a server must not.
-  @Test
-  void theServerAndTheAgentRunWithTheOptionsOfWhatRunsForWeeks() throws IOException {
-    var home = jdk("root/opt/jdk-25", "25.0.1+8");
-    program(home.resolve("bin/java"), "echo \"$*\"");
-    var lumeo = installed();
-    for (var words : List.of(List.of("up", "--help"), List.of("--debug", "up", "pool"))) {
-      assertThat(run(lumeo, root(), words.toArray()).expectSuccess().stdout())
-          .as("%s", words)
-          .contains(" -Xmx768m ", " -XX:+PerfDisableSharedMem ")
-          .doesNotContain("TieredStopAtLevel");
-    }
-    assertThat(run(lumeo, root(), "agent", "--help").expectSuccess().stdout())
-        .contains(" -Xmx768m ", " -Xmn16m ", " -XX:TieredStopAtLevel=1 ");
-    assertThat(run(lumeo, root(), "migration", "finish", "db").expectSuccess().stdout())
-        .as("it sums what is carried while the writer waits")
-        .contains(" -XX:TieredStopAtLevel=4 ");
-    for (var other : List.of("list", "up", "agent")) {
-      assertThat(run(lumeo, root(), "pool", other).expectSuccess().stdout())
-          .as(other)
-          .contains(" -XX:TieredStopAtLevel=1 ")
-          .doesNotContain(" -Xmx768m ");
-    }
-  }
-
-  @Test
-  void aListOfAClusterStartsFromItsOwnCacheOnceThereIsOne() throws IOException {
-    program(jdk("root/opt/jdk-25", "25.0.1+8").resolve("bin/java"), "echo \"$*\"");
-    var lumeo = installed();
-    Files.createFile(scratch.resolve("lumeo/lists.jar"));
-    Files.createFile(scratch.resolve("lumeo/lists-25.0.1+8.aot"));
-    var cluster = scratch.resolve("cluster");
-    Files.createFile(Files.createDirectories(cluster.resolve("admin")).resolve("masters"));
-    assertThat(run(lumeo, root(), "cluster", "nodes").stdout()).contains("/lists-25");
-
-    Files.createFile(scratch.resolve("lumeo/cluster-lists-25.0.1+8.aot"));
-
-    assertThat(run(lumeo, root(), "cluster", "nodes").stdout()).contains("/cluster-lists-25");
-    assertThat(run(lumeo, root(), "client", "list").stdout()).contains("/cluster-lists-25");
-    assertThat(run(lumeo, root(), "bucket", "list", "s3://b").stdout())
-        .contains("/cluster-lists-25")
-        .doesNotContain("TieredStopAtLevel=4");
-    assertThat(run(lumeo, root(), "ls", "--dir", cluster).stdout()).contains("/cluster-lists-25");
-    assertThat(run(lumeo, root(), "ls", cluster + ":").stdout()).contains("/cluster-lists-25");
-    var hosts = Files.writeString(scratch.resolve("hosts.yaml"), "hosts: [{kind: lumeofs}]");
-    assertThat(run(lumeo, root(), "ls", "--config", hosts).stdout())
-        .contains("/cluster-lists-25", "-Dlumeo.boringssl=true");
-    assertThat(run(lumeo, root(), "--debug", "client", "list").stdout())
-        .contains("/cluster-lists-25");
-    for (var list : List.of("--debug volume list", "doctor", "report --html", "config diff")) {
-      assertThat(run(lumeo, root(), (Object[]) list.split(" ", -1)).stdout()).contains("/lists-25");
-    }
-    assertThat(run(lumeo, root(), "ls", "--dir", scratch).stdout()).contains("/lists-25");
-    assertThat(run(lumeo, root(), "cluster", "rebalance").stdout()).doesNotContain("lists-25");
-  }
-
-  @Test
-  void aListNeverRunsFromAMergedArchiveThatIsOlderThanItsParts() throws IOException {
-    program(jdk("root/opt/jdk-25", "25.0.1+8").resolve("bin/java"), "echo \"$*\"");
-    var lumeo = installed();
-    var merged = Files.createFile(scratch.resolve("lumeo/lists.jar"));
-    assertThat(run(lumeo, root(), "ls").stdout())
-        .contains("/lists.jar ")
-        .doesNotContain("lists.syntax");
-    Files.createFile(scratch.resolve("lumeo/lists.syntax"));
-    assertThat(run(lumeo, root(), "ls").stdout()).contains("/lists.syntax ");
-
-    Files.setLastModifiedTime(merged, FileTime.fromMillis(0));
-
-    assertThat(run(lumeo, root(), "ls").stdout())
-        .contains("/server.jar ")
-        .doesNotContain("lists.jar", "lists.syntax");
   }
 
   @ParameterizedTest
   @CsvSource({
-    "LANG=, true",
-    "LANG=C.UTF-8, true",
-    "LANG=en_GB.UTF-8, true",
-    "LANG=ar_EG.UTF-8, false",
-    "LC_CTYPE=de_DE.UTF-8, false"
+    "up, server",
+    "--debug serve, server",
+    "agent --help, agent",
+    "cluster up, agent",
+    "cluster master, master",
+    "cluster datanode, datanode",
+    "cluster gateway, gateway",
+    "client mount, gateway",
+    "pool up, command",
+    "snapshot copy, command"
   })
-  void aListDoesWithoutLocaleDataOnlyInEnglish(String locale, boolean without) throws IOException {
+  void eachRoleHasAnOptionsFileAndNoneIsRestrictedToC1(String command, String role)
+      throws IOException {
     program(jdk("root/opt/jdk-25", "25.0.1+8").resolve("bin/java"), "echo \"$*\"");
-    var variables = new ArrayList<>(root());
-    variables.add(locale);
 
-    var options = run(installed(), variables, "audit", "list").expectSuccess().stdout();
+    var arguments =
+        run(installed(), root(), (Object[]) command.split(" ", -1)).expectSuccess().stdout();
 
-    assertThat(options.contains("-Djava.locale.providers=")).as(options).isEqualTo(without);
+    for (var file : List.of("jvm/common.options", "jvm/" + role + ".options")) {
+      assertThat(arguments).contains("@" + scratch.resolve("lumeo").resolve(file));
+      assertThat(Repository.path(Path.of("server/src/main/lumeo", file)))
+          .content()
+          .doesNotContain("TieredStopAtLevel");
+    }
   }
 
   @Test
@@ -228,13 +162,16 @@ class ScriptsIT {
     jdk("root/opt/jdk-25", "25.0.1+8");
     var checkout = installed().getParent().getParent();
     var sources = Files.createDirectories(checkout.resolve("server/src"));
+    var build = Path.of("server/build-if-needed");
+    Files.copy(Repository.path(build), checkout.resolve(build));
 
     var outcome = run(checkout.resolve("bin/lumeo"), root(), "up").expectExit(1);
 
     assertThat(outcome.stderr())
         .isEqualTo("lumeo: needs Maven to build itself on first use; install the package maven\n");
     assertThat(outcome.stdout()).isEmpty();
-    assertThat(checkout.resolve("server").toFile().list()).containsExactly("src");
+    assertThat(checkout.resolve("server").toFile().list())
+        .containsExactlyInAnyOrder("src", "build-if-needed");
     assertThat(sources).isEmptyDirectory();
   }
 

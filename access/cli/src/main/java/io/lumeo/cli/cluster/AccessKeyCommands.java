@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo access-key`: the keys with which programs use a cluster's files over S3.
-@Command(name = "access-key", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
+@Command(name = "access-key", synopsisSubcommandLabel = "COMMAND")
 public final class AccessKeyCommands {
   private static final List<Column<AccessKeyView>> COLUMNS =
       List.of(

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo client`: the files of a cluster.
-@Command(name = "client", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
+@Command(name = "client", synopsisSubcommandLabel = "COMMAND")
 public final class ClientCommands {
   private static final String FILE = "Its id, or its path. A path of digits is written /2024.";
   private static final String YES = "Do it without asking.";

@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo cluster`: the commands that only a cluster has. Those that run its processes are added by
 /// the server.
-@Command(name = "cluster", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
+@Command(name = "cluster", synopsisSubcommandLabel = "COMMAND")
 public final class ClusterCommands {
   private static final String DATANODE = "The name of a datanode.";
 

@@ -15,7 +15,6 @@ import picocli.CommandLine.Parameters;
 /// `lumeo lvm group …`
 @Command(
     name = "group",
-    addMethodSubcommands = false,
     description = "Give devices to a volume group, or its metadata back what they were.",
     synopsisSubcommandLabel = "COMMAND")
 final class GroupVerbs {

@@ -19,7 +19,6 @@ import picocli.CommandLine.Parameters;
 /// `lumeo lvm pool …`
 @Command(
     name = "pool",
-    addMethodSubcommands = false,
     description = "Make and repair thin pools.",
     synopsisSubcommandLabel = "COMMAND")
 final class PoolVerbs {

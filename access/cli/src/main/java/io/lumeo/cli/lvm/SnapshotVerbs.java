@@ -17,7 +17,6 @@ import picocli.CommandLine.Parameters;
 /// `lumeo lvm snapshot …`
 @Command(
     name = "snapshot",
-    addMethodSubcommands = false,
     description = "Extend the store of a classic snapshot.",
     synopsisSubcommandLabel = "COMMAND")
 final class SnapshotVerbs {

@@ -14,7 +14,6 @@ import picocli.CommandLine.Parameters;
 /// `lumeo lvm volume …`
 @Command(
     name = "volume",
-    addMethodSubcommands = false,
     description = "Activate, deactivate, lock and unlock volumes and snapshots.",
     synopsisSubcommandLabel = "COMMAND")
 final class VolumeVerbs {

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo alerts …`
-@Command(name = "alerts", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
+@Command(name = "alerts", synopsisSubcommandLabel = "COMMAND")
 record AlertCommands(OperationsSession session) {
   private static final List<Column<Line>> COLUMNS =
       List.of(

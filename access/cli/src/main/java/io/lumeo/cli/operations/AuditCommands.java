@@ -27,7 +27,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /// `lumeo audit …`
-@Command(name = "audit", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
+@Command(name = "audit", synopsisSubcommandLabel = "COMMAND")
 record AuditCommands(OperationsSession session) {
 
   /// A record as programs read it.

@@ -19,7 +19,6 @@ import picocli.CommandLine.Parameters;
 /// `lumeo bucket`: the copies that `lumeo snapshot copy` has put into an S3 bucket.
 @Command(
     name = "bucket",
-    addMethodSubcommands = false,
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "",

@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo config …`
-@Command(name = "config", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
+@Command(name = "config", synopsisSubcommandLabel = "COMMAND")
 record ConfigurationCommands(OperationsSession session) {
   private static final List<Column<Version>> VERSIONS =
       List.of(

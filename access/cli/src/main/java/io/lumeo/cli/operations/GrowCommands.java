@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /// `lumeo grow …`
-@Command(name = "grow", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
+@Command(name = "grow", synopsisSubcommandLabel = "COMMAND")
 record GrowCommands(OperationsSession session) {
   private static final List<Column<GrowthExplanation>> COLUMNS =
       List.of(

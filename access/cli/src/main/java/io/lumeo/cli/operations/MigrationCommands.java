@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo migration …`
-@Command(name = "migration", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
+@Command(name = "migration", synopsisSubcommandLabel = "COMMAND")
 record MigrationCommands(OperationsSession session) {
   private static final String WHICH =
       "[SYSTEM:][POOL/]VOLUME as it was called at the start, or the id of the migration.";

@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo policy …`
-@Command(name = "policy", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
+@Command(name = "policy", synopsisSubcommandLabel = "COMMAND")
 record PolicyCommands(OperationsSession session) {
   private static final String VOLUMES = "[SYSTEM:][POOL/]VOLUME, or a pattern such as 'db-*'.";
 

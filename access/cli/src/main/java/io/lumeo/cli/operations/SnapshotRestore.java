@@ -37,7 +37,7 @@ final class SnapshotRestore extends SnapshotCommand {
   private List<String> files = new ArrayList<>();
 
   @Option(
-      names = {"--to", "--into"},
+      names = "--to",
       paramLabel = "DIR|NAME",
       description =
           "With --file, the folder to copy to, on the machine that has the snapshot (default:"

@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo plan …`: unfinished plans.
-@Command(name = "plan", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
+@Command(name = "plan", synopsisSubcommandLabel = "COMMAND")
 final class PlanCommands {
   private static final List<Column<PlanView>> COLUMNS =
       List.of(

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo pool …`
 
-@Command(name = "pool", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
+@Command(name = "pool", synopsisSubcommandLabel = "COMMAND")
 final class PoolCommands {
   private static final String POOL = "[SYSTEM:]POOL; it can be left out where there is only one.";
 

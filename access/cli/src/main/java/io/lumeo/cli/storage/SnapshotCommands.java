@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo snapshot …`
 
-@Command(name = "snapshot", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
+@Command(name = "snapshot", synopsisSubcommandLabel = "COMMAND")
 final class SnapshotCommands {
   private static final List<Column<ChangedExtent>> CHANGES =
       List.of(

@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo trash …`
 
-@Command(name = "trash", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
+@Command(name = "trash", synopsisSubcommandLabel = "COMMAND")
 final class TrashCommands {
   private static final String NAME =
       "Its address, with the name it had or the one it has in the trash.";

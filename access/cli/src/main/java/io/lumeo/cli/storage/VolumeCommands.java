@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo volume …`
 
-@Command(name = "volume", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
+@Command(name = "volume", synopsisSubcommandLabel = "COMMAND")
 final class VolumeCommands {
   private final StorageSession session;
 

@@ -269,9 +269,6 @@ class LvmCommandsTest {
           2  | 1% to 100%                             | snapshot create vg/data s --store 200%
           2  | is not a size                          | snapshot create vg/data s --store much
           2  | give --data or --metadata              | pool extend vg/pool
-          2  | it is 'lumeo pool set --auto-extend-at' now | lvm pool autoextend vg/pool
-          2  | it is 'lumeo volume delete' now | lvm volume remove vg/old --yes
-          2  | it is 'lumeo trash' now | lvm trash list
           4  | name one of: vg, vg/pool | volume create v 1G
           2  | not one of passdown, no-passdown         | pool set vg/pool --discard all
           2  | is no span of time                     | volume delete vg/old --keep-for long

@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.agent.Agent;
 import io.lumeo.agent.watch.Watch;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.Alerting;
@@ -195,20 +196,22 @@ class EverydayListsTest {
   @Test
   void aReportIsOfAllSystemsOrOfOneAndSaysWhenNoAgentKeepsItCurrent()
       throws IOException, InterruptedException {
-    WarmUp.in(folder).agent(Watch.factory("1"));
+    var file = folder.resolve("lumeo.yaml");
+    Files.writeString(file, Files.readString(file).replace("images", "lumeo-data"));
+    var parts = new ConfiguredHosts(lumeo.surroundings()).agentParts(Watch.factory("1"));
+    Agent.open(file, parts).close();
 
-    var report = lumeo.run("report", "--config", folder.resolve("rehearsal/lumeo.yaml").toString());
+    var report = lumeo.run("report", "--config", file.toString());
 
-    assertThat(report.out()).contains("rehearsal");
+    assertThat(report.out()).contains("### lumeo-data");
     assertThat(report.err()).contains("no agent runs");
 
-    var file = folder.resolve("rehearsal/lumeo.yaml");
     var pool = "hosts:\n  - {name: images, kind: pool, folder: %s/images}\n".formatted(folder);
     Files.writeString(file, Files.readString(file).replace("hosts:\n", pool));
     for (var system : List.of("images:", folder + "/images:")) {
       assertThat(lumeo.run("report", system, "--config", file.toString()).out())
           .contains("### images", "hosts answer: 1 of 1")
-          .doesNotContain("### rehearsal");
+          .doesNotContain("### lumeo-data");
     }
     lumeo.fails(3, "no configuration has the system far", "report far:");
   }

@@ -457,7 +457,7 @@ class OperationsCommandsTest {
   void filesOfASnapshotAreAskedForAndRecorded() throws IOException {
     assertThat(
             lumeo.ok(
-                "snapshot restore vg/home-snap --file /etc/hosts --into %s --dry-run"
+                "snapshot restore vg/home-snap --file /etc/hosts --to %s --dry-run"
                     .formatted(folder)))
         .contains("would copy /etc/hosts to " + folder);
     assertThat(verbs()).containsExactly("snapshot.copy-out dry-run");

@@ -59,12 +59,11 @@ public final class CertificateAuthority {
   /// Reads it from the folder in which it was made, or from that of a master.
   public static CertificateAuthority load(Path dir) throws IOException {
     var folder = new CredentialsFolder(dir);
-    var certificate =
-        folder.read(CredentialsFolder.AUTHORITY, text -> Pem.certificate(text, Cryptography.JDK));
+    var certificate = folder.read(CredentialsFolder.AUTHORITY, Pem::certificate);
     var key =
         folder.read(
             CredentialsFolder.AUTHORITY_KEY,
-            text -> Credentials.matchingKey(text, certificate, Cryptography.JDK));
+            text -> Credentials.matching(Pem.privateKey(text), certificate));
     return new CertificateAuthority(certificate, key);
   }
 

@@ -5,9 +5,14 @@ import io.lumeo.storage.Records;
 import io.lumeo.storage.Sha256;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertPathValidator;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.PKIXParameters;
+import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -18,7 +23,6 @@ import javax.net.ssl.X509ExtendedTrustManager;
 final class ClusterTrust extends X509ExtendedTrustManager {
   static final String REVOKED = "its certificate is revoked";
 
-  private final Cryptography cryptography;
   private final String fingerprint;
   private final List<Peer.Role> roles;
   private final Predicate<Subject> revoked;
@@ -27,12 +31,10 @@ final class ClusterTrust extends X509ExtendedTrustManager {
   /// @param roles none for all
   /// @param issuers to name to clients
   ClusterTrust(
-      Cryptography cryptography,
       String fingerprint,
       Peer.Role[] roles,
       Predicate<Subject> revoked,
       X509Certificate... issuers) {
-    this.cryptography = cryptography;
     this.fingerprint = fingerprint;
     this.roles = List.of(roles);
     this.revoked = revoked;
@@ -48,18 +50,20 @@ final class ClusterTrust extends X509ExtendedTrustManager {
       throw new CertificateException("its certificate is not of this cluster");
     }
     try {
-      // The authority signs nothing but nodes, so a path has no more to it than these two checks.
-      reread(chain[0]).verify(reread(chain[1]).getPublicKey());
-    } catch (GeneralSecurityException e) {
-      throw new CertificateException("its certificate is not signed by this cluster", e);
-    }
-    try {
       chain[0].checkValidity();
     } catch (CertificateException e) {
       throw new CertificateException(
           "its certificate, for %s to %s, is not valid now; compare the clocks of both machines"
               .formatted(chain[0].getNotBefore().toInstant(), chain[0].getNotAfter().toInstant()),
           e);
+    }
+    try {
+      var parameters = new PKIXParameters(Set.of(new TrustAnchor(chain[1], null)));
+      parameters.setRevocationEnabled(false);
+      var path = CertificateFactory.getInstance("X.509").generateCertPath(List.of(chain[0]));
+      CertPathValidator.getInstance("PKIX").validate(path, parameters);
+    } catch (GeneralSecurityException e) {
+      throw new CertificateException("its certificate is not signed by this cluster", e);
     }
     var subject = Subject.of(chain[0]);
     if (revoked.test(subject)) {
@@ -69,12 +73,6 @@ final class ClusterTrust extends X509ExtendedTrustManager {
     if (!roles.isEmpty() && !roles.contains(role)) {
       throw new CertificateException("its certificate has the role " + Records.word(role));
     }
-  }
-
-  /// A signature is checked by the provider that has read the certificate, and a handshake reads
-  /// with the JDK's.
-  private X509Certificate reread(X509Certificate certificate) throws GeneralSecurityException {
-    return Pem.certificate(Pem.bytes(certificate), cryptography);
   }
 
   @Override

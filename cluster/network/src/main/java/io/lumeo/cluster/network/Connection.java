@@ -13,6 +13,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
@@ -84,12 +85,8 @@ final class Connection {
 
   /// The TLS of a node; without keys that of one that joins.
   static SSLSocketFactory tls(TrustManager trust, KeyManager... keys) {
-    return tls(Cryptography.JDK, trust, keys);
-  }
-
-  static SSLSocketFactory tls(Cryptography cryptography, TrustManager trust, KeyManager... keys) {
     try {
-      var context = cryptography.tls();
+      var context = SSLContext.getInstance("TLSv1.3");
       context.init(keys, new TrustManager[] {trust}, null);
       return context.getSocketFactory();
     } catch (GeneralSecurityException e) {

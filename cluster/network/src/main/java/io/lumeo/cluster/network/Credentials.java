@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyException;
 import java.security.PrivateKey;
+import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,22 +25,19 @@ public final class Credentials {
   private static final Duration RENEW_BEFORE = CertificateAuthority.NODE_VALIDITY.minusDays(30);
 
   private final CredentialsFolder folder;
-  private final Cryptography cryptography;
   private final X509Certificate authority;
   private final Subject subject;
   private final NodeKeys keys;
   private final RevocationList revoked;
 
-  private Credentials(
-      CredentialsFolder folder, X509Certificate authority, String node, Cryptography cryptography)
+  private Credentials(CredentialsFolder folder, X509Certificate authority, String node)
       throws GeneralSecurityException {
-    var certificate = Pem.certificate(node, cryptography);
+    var certificate = Pem.certificate(node);
     certificate.verify(authority.getPublicKey());
     this.folder = folder;
-    this.cryptography = cryptography;
     this.authority = authority;
     this.subject = Subject.of(certificate);
-    this.keys = new NodeKeys(matchingKey(node, certificate, cryptography), certificate, authority);
+    this.keys = new NodeKeys(matching(Pem.privateKey(node), certificate), certificate, authority);
     this.revoked = RevocationList.load(folder);
   }
 
@@ -52,21 +50,16 @@ public final class Credentials {
   ///
   /// @throws ClusterException `NOT_FOUND` or `DAMAGED`
   public static Credentials load(Path dir) throws IOException {
-    return load(dir, Cryptography.ofThisProcess());
-  }
-
-  static Credentials load(Path dir, Cryptography cryptography) throws IOException {
     var folder = new CredentialsFolder(dir);
     var authority =
         folder.read(
             CredentialsFolder.AUTHORITY,
             text -> {
-              var certificate = Pem.certificate(text, cryptography);
+              var certificate = Pem.certificate(text);
               certificate.verify(certificate.getPublicKey());
               return certificate;
             });
-    return folder.read(
-        CredentialsFolder.NODE, text -> new Credentials(folder, authority, text, cryptography));
+    return folder.read(CredentialsFolder.NODE, text -> new Credentials(folder, authority, text));
   }
 
   /// The node's file comes last: with it the folder is complete.
@@ -77,7 +70,7 @@ public final class Credentials {
     var node = Pem.of(key) + issued.certificate();
     Credentials credentials;
     try {
-      credentials = new Credentials(folder, authority, node, Cryptography.ofThisProcess());
+      credentials = new Credentials(folder, authority, node);
     } catch (GeneralSecurityException e) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
@@ -113,12 +106,12 @@ public final class Credentials {
   /// Accepts certificates of this cluster with one of these roles, or with any if none is named,
   /// unless they are revoked.
   public X509ExtendedTrustManager trustManager(Peer.Role... roles) {
-    return new ClusterTrust(cryptography, fingerprint(), roles, revoked::revokes, authority);
+    return new ClusterTrust(fingerprint(), roles, revoked::revokes, authority);
   }
 
   /// Also accepts those that are revoked, for a server that tells their holders so.
   X509ExtendedTrustManager issuedTrustManager() {
-    return new ClusterTrust(cryptography, fingerprint(), new Peer.Role[0], _ -> false, authority);
+    return new ClusterTrust(fingerprint(), new Peer.Role[0], _ -> false, authority);
   }
 
   /// The revocations that this node has learnt of.
@@ -128,10 +121,6 @@ public final class Credentials {
 
   RevocationList revoked() {
     return revoked;
-  }
-
-  Cryptography cryptography() {
-    return cryptography;
   }
 
   Subject subject() {
@@ -152,12 +141,10 @@ public final class Credentials {
     keys.replace(key, store(folder.path(), authority, key, issued).keys.certificate());
   }
 
-  /// The key in `text`, if it is that of `certificate`. A flipped bit in a key shows in no other
-  /// way.
-  static PrivateKey matchingKey(String text, X509Certificate certificate, Cryptography cryptography)
+  /// Returns `key` if it is that of `certificate`. A flipped bit in a key shows in no other way.
+  static PrivateKey matching(PrivateKey key, X509Certificate certificate)
       throws GeneralSecurityException {
-    var key = Pem.privateKey(text, cryptography);
-    var signature = cryptography.signature();
+    var signature = Signature.getInstance("SHA256withECDSA");
     signature.initSign(key);
     var signed = signature.sign();
     signature.initVerify(certificate.getPublicKey());

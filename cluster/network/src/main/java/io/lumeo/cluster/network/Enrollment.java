@@ -37,11 +37,7 @@ public final class Enrollment {
     Subject.check(node);
     var tls =
         Connection.tls(
-            new ClusterTrust(
-                Cryptography.JDK,
-                token.fingerprint(),
-                new Peer.Role[] {Peer.Role.MASTER},
-                _ -> false));
+            new ClusterTrust(token.fingerprint(), new Peer.Role[] {Peer.Role.MASTER}, _ -> false));
     var retries = new RetryWindow(patience, PAUSE);
     var keys = keys(new CredentialsFolder(dir));
     var request = new JoinRequest.Join(token.secret(), node, Pem.of(keys.getPublic()));
@@ -73,7 +69,7 @@ public final class Enrollment {
     if (folder.has(CredentialsFolder.JOINING)) {
       return folder.read(
           CredentialsFolder.JOINING,
-          text -> new KeyPair(Pem.publicKey(text), Pem.privateKey(text, Cryptography.JDK)));
+          text -> new KeyPair(Pem.publicKey(text), Pem.privateKey(text)));
     }
     var keys = Pem.newKeyPair();
     folder.write(CredentialsFolder.JOINING, Pem.of(keys.getPrivate()) + Pem.of(keys.getPublic()));

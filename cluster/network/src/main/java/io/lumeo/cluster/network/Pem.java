@@ -2,12 +2,14 @@ package io.lumeo.cluster.network;
 
 import java.io.ByteArrayInputStream;
 import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateEncodingException;
+import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
@@ -55,24 +57,19 @@ final class Pem {
     return encode(PUBLIC_KEY, key.getEncoded());
   }
 
-  static X509Certificate certificate(String text, Cryptography cryptography)
-      throws GeneralSecurityException {
-    return certificate(decode(CERTIFICATE, text), cryptography);
+  static X509Certificate certificate(String text) throws GeneralSecurityException {
+    var bytes = new ByteArrayInputStream(decode(CERTIFICATE, text));
+    return (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(bytes);
   }
 
-  static X509Certificate certificate(byte[] encoded, Cryptography cryptography)
-      throws GeneralSecurityException {
-    var bytes = new ByteArrayInputStream(encoded);
-    return (X509Certificate) cryptography.certificates().generateCertificate(bytes);
-  }
-
-  static PrivateKey privateKey(String text, Cryptography cryptography)
-      throws GeneralSecurityException {
-    return cryptography.keys().generatePrivate(new PKCS8EncodedKeySpec(decode(PRIVATE_KEY, text)));
+  static PrivateKey privateKey(String text) throws GeneralSecurityException {
+    return KeyFactory.getInstance(ALGORITHM)
+        .generatePrivate(new PKCS8EncodedKeySpec(decode(PRIVATE_KEY, text)));
   }
 
   static PublicKey publicKey(String text) throws GeneralSecurityException {
-    return Cryptography.JDK.keys().generatePublic(new X509EncodedKeySpec(decode(PUBLIC_KEY, text)));
+    return KeyFactory.getInstance(ALGORITHM)
+        .generatePublic(new X509EncodedKeySpec(decode(PUBLIC_KEY, text)));
   }
 
   private static String encode(String label, byte[] bytes) {

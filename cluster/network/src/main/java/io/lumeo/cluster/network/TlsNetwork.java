@@ -24,9 +24,7 @@ public final class TlsNetwork implements Network, AutoCloseable {
   public TlsNetwork(EventLoop loop, Credentials credentials) {
     this.loop = loop;
     this.revoked = credentials.revoked();
-    this.tls =
-        Connection.tls(
-            credentials.cryptography(), credentials.trustManager(), credentials.keyManager());
+    this.tls = Connection.tls(credentials.trustManager(), credentials.keyManager());
   }
 
   @Override

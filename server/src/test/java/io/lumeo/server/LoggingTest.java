@@ -9,7 +9,6 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.ListResourceBundle;
 import java.util.Properties;
 import java.util.logging.Handler;
@@ -21,7 +20,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /// Whatever way something is said, it comes out as the files beside the program have it.
 @Isolated("what is written to standard error")
-class LogFinderTest {
+class LoggingTest {
   private final PrintStream before = System.err;
   private final ByteArrayOutputStream written = new ByteArrayOutputStream();
 
@@ -59,36 +58,6 @@ class LogFinderTest {
                 assertThat(line)
                     .contains("\"level\":\"warning\",\"logger\":\"io.helidon.webserver\"")
                     .contains("\"message\":\"slow\",\"error\":\"java.io.IOException: why\""));
-  }
-
-  @Test
-  void aListTellsOnlyWarningsAndErrors() {
-    var log = new WarningsOnly().getLoggerFactory().getLogger("io.lumeo.thin.Catalogue");
-
-    log.info("opened");
-    log.warn("{} is damaged", "the catalogue", new IOException("why"));
-    log.atError().log("{} stays");
-
-    assertThat(written().lines())
-        .satisfiesExactly(
-            line ->
-                assertThat(line)
-                    .contains("\"level\":\"warning\",\"logger\":\"io.lumeo.thin.Catalogue\"")
-                    .contains("the catalogue is damaged", "java.io.IOException: why"),
-            line -> assertThat(line).contains("\"level\":\"error\"", "{} stays"));
-  }
-
-  /// Each command starts processes and exits; none needs a log for that.
-  @Test
-  void whatTheJdkAsksAtEachCommandBringsNoLog() {
-    for (var name : List.of("java.lang.Runtime", "java.lang.ProcessBuilder")) {
-      assertThat(
-              new LogFinder()
-                  .getLogger(name, Object.class.getModule())
-                  .isLoggable(System.Logger.Level.ERROR))
-          .as(name)
-          .isFalse();
-    }
   }
 
   @Test

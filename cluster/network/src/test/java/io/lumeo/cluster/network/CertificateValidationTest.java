@@ -21,24 +21,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/// A client accepts and refuses the same, and blames the same, with either implementation.
-@ParameterizedClass
-@ValueSource(strings = {"SunJSSE", "Conscrypt"})
-class CryptographyTest {
+/// Which certificates a client accepts, and how it explains a refusal.
+class CertificateValidationTest {
   private static final DatanodeRequest.Ping PING = new DatanodeRequest.Ping(null);
 
   @TempDir Path dir;
-  private final String provider;
-  private final Cryptography cryptography;
   private Nodes nodes;
-
-  CryptographyTest(String provider) {
-    this.provider = provider;
-    this.cryptography = provider.equals("Conscrypt") ? Cryptography.boringSsl() : Cryptography.JDK;
-  }
 
   @BeforeEach
   void start() throws IOException {
@@ -53,7 +42,6 @@ class CryptographyTest {
 
   @Test
   void aNodeOfTheClusterAnswers() throws Exception {
-    assertThat(cryptography.tls().getProvider().getName()).isEqualTo(provider);
     var address = serve(nodes.enroll(Role.DATANODE, "d1"));
     assertThat(nodes.network(client()).call(address, PING, HANG).join()).isEqualTo(Done.DONE);
   }
@@ -95,7 +83,7 @@ class CryptographyTest {
   }
 
   private Credentials client() throws IOException {
-    return Credentials.load(dir.resolve("client"), cryptography);
+    return Credentials.load(dir.resolve("client"));
   }
 
   private Credentials issued(String id, Duration fromNow) throws IOException {

@@ -13,8 +13,7 @@ import java.security.GeneralSecurityException;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 
-/// An HTTPS server on `localhost` that answers every request with an empty S3 listing, so that a
-/// training run meets TLS.
+/// An HTTPS server on `localhost` that answers every request with an empty S3 listing.
 final class EmptyBucket implements Closeable {
   private static final System.Logger LOG = System.getLogger(EmptyBucket.class.getName());
   private static final String LISTING =
