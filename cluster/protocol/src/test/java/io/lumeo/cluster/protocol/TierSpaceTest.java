@@ -1,14 +1,13 @@
-package io.lumeo.cluster.metadata;
+package io.lumeo.cluster.protocol;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.lumeo.cluster.protocol.DatanodeStatus;
-import io.lumeo.cluster.protocol.TierSpace;
-import io.lumeo.testing.SeededTest;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TierSpaceTest {
   @Test
@@ -39,8 +38,10 @@ class TierSpaceTest {
     assertTrue(tier(0, 1, 0, 0).sinksFaster(false));
   }
 
-  @SeededTest(seeds = 3)
-  void writersAreThrottledBeforeAnythingIsRefused(Random random) {
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void writersAreThrottledBeforeAnythingIsRefused(long seed) {
+    var random = new Random(seed);
     for (int run = 0; run < 10_000; run++) {
       long scale = 1L << random.nextInt(48);
       var sizes = random.longs(7, 0, 12).map(each -> each * scale).toArray();
