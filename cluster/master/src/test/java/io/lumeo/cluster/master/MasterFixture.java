@@ -22,7 +22,9 @@ import io.lumeo.testing.SimulatedLoop;
 import io.lumeo.testing.SimulatedNetwork;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +41,12 @@ final class MasterFixture {
 
   /// What the datanodes report of their history.
   DatanodeRequest.SeenHistory history = new DatanodeRequest.SeenHistory(1, 0, 0);
+
+  /// How far the last write session of each datanode came.
+  final Map<String, DatanodeRequest.Position> positions = new HashMap<>();
+
+  /// The sources of the last sync of each datanode.
+  final Map<String, List<String>> syncSources = new HashMap<>();
 
   MasterFixture() {
     var member = new ReplicatedLog.Member("m", "m", "m");
@@ -102,7 +110,13 @@ final class MasterFixture {
           case DatanodeRequest.CheckHistory _ -> history;
           case DatanodeRequest.Prepare(var extents) ->
               new DatanodeRequest.Prepared(
-                  List.of(new DatanodeRequest.PrepareResult(extents.getFirst().pid(), null, null)));
+                  List.of(
+                      new DatanodeRequest.PrepareResult(
+                          extents.getFirst().pid(), null, positions.get(node))));
+          case DatanodeRequest.Sync sync -> {
+            syncSources.put(node, sync.sources());
+            yield new DatanodeRequest.SyncProgress(true, 0, 0);
+          }
           default -> Done.DONE;
         });
   }
