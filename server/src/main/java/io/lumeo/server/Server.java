@@ -91,7 +91,6 @@ public final class Server implements AutoCloseable {
 
   /// The same with operations, which start at [#begin].
   static Server start(ServerOptions options, Operations.Opening opening) throws IOException {
-    Thread.ofPlatform().daemon().name("loading").start(RestServer::load);
     var pool = ServedPool.open(options);
     try {
       return start(options.directory(), options.rest(), Optional.of(pool), opening);

@@ -1,11 +1,8 @@
 package io.lumeo.cli;
 
-import io.lumeo.block.IsoInstant;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -124,9 +121,6 @@ public final class Printer {
     }
 
     private static String text(@Nullable Object value) {
-      if (value instanceof Instant instant) {
-        return IsoInstant.format(instant);
-      }
       return value == null || value.equals("") ? "-" : value.toString();
     }
   }
@@ -215,18 +209,7 @@ public final class Printer {
   /// Without characters that a terminal would obey: names and messages come from hosts. Line feeds
   /// and tabs stay.
   public static String plain(String text) {
-    return isPlainAscii(text) ? text : CONTROL.matcher(text.replace("\r\n", "\n")).replaceAll("?");
-  }
-
-  /// Whether it has only printable ASCII and line feeds. Nearly every text has, and the pattern is
-  /// slow.
-  private static boolean isPlainAscii(String text) {
-    for (byte character : text.getBytes(StandardCharsets.UTF_8)) { // beyond ASCII it is negative
-      if (character > '~' || (character < ' ' && character != '\n')) {
-        return false;
-      }
-    }
-    return true;
+    return CONTROL.matcher(text.replace("\r\n", "\n")).replaceAll("?");
   }
 
   /// The same on one line.
@@ -237,9 +220,6 @@ public final class Printer {
   /// JSON or YAML of the same meaning, in which such characters are escaped. Both have them only
   /// within quotes.
   private static String escaped(String document) {
-    if (isPlainAscii(document)) {
-      return document;
-    }
     return CONTROL
         .matcher(document)
         .replaceAll(found ->

@@ -114,12 +114,6 @@ public final class RestServer implements AutoCloseable {
   /// The listener for other machines.
   private record Open(InetSocketAddress address, Certificates certificates) {}
 
-  /// Preloads the web server's classes. It is slow and depends on nothing, so it can run beside
-  /// other startup work.
-  public static void load() {
-    WebServer.builder().routing(routing -> routing.any((_, _) -> {})).buildPrototype();
-  }
-
   /// Begins to describe a server.
   ///
   /// @param address where it listens; port 0 takes a free one

@@ -3,7 +3,6 @@ package io.lumeo.persistentdata;
 /// How often each of many blocks was seen. Like a [Bitmap] it has two bits for a block, so that 32
 /// blocks are counted, and [compared][StoredCounts#compare], in one step. Not thread-safe.
 public final class ReferenceCounts {
-  // Shifts, because the quick compiler, which is all that a command has, divides slowly.
   private static final int WORD_SHIFT = 5;
   private static final int CHUNK_SHIFT = 16;
   private static final int CHUNK_WORDS = 1 << (CHUNK_SHIFT - WORD_SHIFT);

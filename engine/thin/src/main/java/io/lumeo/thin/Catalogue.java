@@ -1,7 +1,5 @@
 package io.lumeo.thin;
 
-import io.lumeo.block.IsoInstant;
-import io.lumeo.block.SortedStrings;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
 import java.io.Closeable;
@@ -28,11 +26,13 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -137,12 +137,9 @@ final class Catalogue implements Closeable {
 
   /// The uuid of a pool that came without a catalogue follows from where that would be, until the
   /// first change writes it down.
-  private final Uuids uuids;
+  private volatile UUID uuid;
 
   private long dataBlockBytes;
-
-  private String lastInstantText = "";
-  private Instant lastInstant = Instant.EPOCH;
 
   /// Open from the first change on.
   private @Nullable FileChannel channel;
@@ -167,7 +164,7 @@ final class Catalogue implements Closeable {
 
   private Catalogue(Path file) {
     this.file = file;
-    this.uuids = new Uuids(file.toAbsolutePath().toString());
+    this.uuid = nameBasedUuid("lumeo pool " + file.toAbsolutePath());
   }
 
   /// Reads the catalogue; a missing one is empty.
@@ -294,10 +291,6 @@ final class Catalogue implements Closeable {
         var fields = fields(record, space);
         var entry = entry(fields);
         keep(entry);
-        var uuid = fields.get("uuid");
-        if (uuid != null) {
-          uuids.remember(entry.volume(), uuid);
-        }
       }
       case "drop" -> {
         var id = new ThinId(Integer.parseInt(record.substring(space + 1)));
@@ -323,9 +316,7 @@ final class Catalogue implements Closeable {
           changeCount = Long.parseLong(changes) - 1;
           wholeHistory |= changeCount < 0;
         }
-        if (fields.containsKey("uuid")) {
-          uuids.setPool(UUID.fromString(required(fields, "uuid")));
-        }
+        uuid = UUID.fromString(required(fields, "uuid"));
       }
       case "lumeo-catalogue" -> {
         old = record.equals(FIRST_HEADER);
@@ -354,7 +345,6 @@ final class Catalogue implements Closeable {
 
   private void forget(ThinId id) {
     entries.remove(id);
-    uuids.forget(id);
     rollbacks.remove(id);
     deletions.remove(id);
   }
@@ -401,12 +391,17 @@ final class Catalogue implements Closeable {
   }
 
   UUID uuid() {
-    return uuids.pool();
+    return uuid;
   }
 
-  /// Any thread may ask.
+  /// Derived from the pool's uuid, the thin id and the creation time. Thread-safe.
   String uuid(Volume volume) {
-    return uuids.of(volume);
+    var created = Objects.toString(volume.createdAt(), "");
+    return nameBasedUuid(uuid + " " + volume.id().value() + " " + created).toString();
+  }
+
+  private static UUID nameBasedUuid(String name) {
+    return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
   }
 
   /// For a repair without a superblock; 0 if the pool was made by others or by an older Lumeo.
@@ -477,7 +472,7 @@ final class Catalogue implements Closeable {
   /// after, is the same one.
   void begin(PoolOptions first, long blockBytes, Instant now) throws IOException {
     dataBlockBytes = blockBytes;
-    uuids.setPool(Uuids.ofPool(file.toAbsolutePath() + " " + now));
+    uuid = nameBasedUuid("lumeo pool " + file.toAbsolutePath() + " " + now);
     setOptions(first);
   }
 
@@ -749,7 +744,6 @@ final class Catalogue implements Closeable {
     var volume = entry.volume();
     var fields = new TreeMap<String, String>();
     fields.put("id", volume.id().toString());
-    fields.put("uuid", uuids.of(volume));
     fields.put("name", volume.name());
     fields.put("size", Long.toString(volume.sizeBytes()));
     fields.put("kind", volume.kind().name());
@@ -766,15 +760,6 @@ final class Catalogue implements Closeable {
     return fields;
   }
 
-  /// Most devices of a large pool were made in batches, many at one instant.
-  private Instant instant(String text) {
-    if (!text.equals(lastInstantText)) {
-      lastInstant = IsoInstant.parse(text);
-      lastInstantText = text;
-    }
-    return lastInstant;
-  }
-
   private Entry entry(Map<String, String> fields) {
     var created = fields.get("created");
     var quota = fields.get("quota");
@@ -785,7 +770,7 @@ final class Catalogue implements Closeable {
             Long.parseLong(required(fields, "size")),
             Volume.Kind.valueOf(required(fields, "kind")),
             fields.get("origin"),
-            created == null ? null : instant(created),
+            created == null ? null : Instant.parse(created),
             tags(fields.get("tags")),
             quota == null ? null : Long.valueOf(quota),
             fields.get("external"));
@@ -798,7 +783,9 @@ final class Catalogue implements Closeable {
   }
 
   private static SortedSet<String> tags(@Nullable String joined) {
-    return joined == null ? Collections.emptySortedSet() : SortedStrings.of(joined.split(","));
+    return joined == null
+        ? Collections.emptySortedSet()
+        : Collections.unmodifiableSortedSet(new TreeSet<>(List.of(joined.split(","))));
   }
 
   private String record(PoolOptions options, long changes) {

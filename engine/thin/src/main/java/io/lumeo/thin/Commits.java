@@ -208,7 +208,7 @@ final class Commits {
   private void expectAgain(CommitGroup answered, Duration took) {
     var waiting = next.get();
     expectedCallers = answered.size() + (waiting == null ? 0 : waiting.size());
-    gatherUntil = clock.now().plus(bounded(Duration.ofNanos(took.toNanos() / 2)));
+    gatherUntil = clock.now().plus(bounded(took.dividedBy(2)));
   }
 
   /// Also where the time of day was set meanwhile.

@@ -154,10 +154,8 @@ final class MetadataDump {
     int at = buffered;
     long rest = number;
     do {
-      // A division by ten, exact for 32 bits; the quick compiler does not find it by itself.
-      long tenth = (rest * 0xCCCC_CCCDL) >>> 35;
-      buffer[--at] = (byte) ('0' + rest - tenth * 10);
-      rest = tenth;
+      buffer[--at] = (byte) ('0' + rest % 10);
+      rest /= 10;
     } while (rest > 0);
   }
 

@@ -45,7 +45,7 @@ public record PoolFiles(Path metadata, Path data, Path catalogue) {
   /// @throws StorageException.NotFound if there is none
   /// @throws StorageException.Denied if it is not trusted
   public FileDevice open(Path file, FileDevice.Access access) throws IOException {
-    if (!hasOwnFolder()) {
+    if (!equals(in(metadata.resolveSibling("")))) {
       return FileDevice.open(file, access);
     }
     try (var folder = TrustedFolder.around(file)) {
@@ -61,14 +61,6 @@ public record PoolFiles(Path metadata, Path data, Path catalogue) {
     } catch (AccessDeniedException _) {
       throw StorageException.Denied.to(file);
     }
-  }
-
-  /// Not by `equals`, for which the JVM generates a class: that would cost every command 8 ms.
-  private boolean hasOwnFolder() {
-    var own = in(metadata.resolveSibling(""));
-    return metadata.equals(own.metadata)
-        && data.equals(own.data)
-        && catalogue.equals(own.catalogue);
   }
 
   /// Whether data and catalogue are there, and the metadata is not.

@@ -29,17 +29,6 @@ public record ThinId(int value) implements Comparable<ThinId> {
     return Integer.compare(value, other.value);
   }
 
-  /// By hand: the JVM would generate this at each start, and every opening of a pool needs it.
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof ThinId id && id.value == value;
-  }
-
-  @Override
-  public int hashCode() {
-    return value;
-  }
-
   @Override
   public String toString() {
     return Integer.toString(value);

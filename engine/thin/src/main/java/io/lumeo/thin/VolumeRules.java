@@ -1,10 +1,11 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.block.SortedStrings;
 import io.lumeo.block.StorageException;
+import java.util.Collections;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -63,7 +64,7 @@ final class VolumeRules {
                 .formatted(printable(tag)));
       }
     }
-    return SortedStrings.of(tags.toArray(new String[0]));
+    return Collections.unmodifiableSortedSet(new TreeSet<>(tags));
   }
 
   static void checkSize(long sizeBytes) throws StorageException {

@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -96,29 +95,17 @@ class CatalogueTest {
   }
 
   @Test
-  void aVolumeHasTheSameUuidWhetherOrNotThatWasWrittenDown() throws IOException {
+  void aVolumeKeepsItsUuidWhenTheFileIsMoved() throws IOException {
     var volume = entry(1, "v").volume();
     String uuid;
     try (var catalogue = open()) {
       catalogue.put(List.of(entry(1, "v")));
       uuid = catalogue.uuid(volume);
     }
-    var lines = Files.readAllLines(file);
-    var before = lines.get(0) + "\n" + lines.get(1) + "\n";
-    var put = lines.get(2).substring(9);
-    assertThat(put).endsWith(" uuid=" + uuid);
-
-    Files.writeString(file, before + line(put.replace(" uuid=" + uuid, "")));
-    try (var older = open()) {
-      assertThat(older.uuid(volume)).isEqualTo(uuid);
-    }
-    var other = new UUID(1, 2).toString();
-    Files.writeString(file, before + line(put.replace(uuid, other)));
+    file = Files.move(file, file.resolveSibling("moved"));
     try (var catalogue = open()) {
-      assertThat(catalogue.uuid(volume)).isEqualTo(other);
+      assertThat(catalogue.uuid(volume)).isEqualTo(uuid);
     }
-    Files.writeString(file, before + line(put.replace(uuid, "../" + uuid.substring(3))));
-    assertThatThrownBy(this::open).hasMessageContaining("it has no valid uuid");
   }
 
   @Test

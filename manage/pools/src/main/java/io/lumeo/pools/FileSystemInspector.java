@@ -11,7 +11,7 @@ import java.io.IOException;
 /// Inspects the file systems on a volume that this process has open.
 @FunctionalInterface
 public interface FileSystemInspector {
-  /// Refuses every inspection. No lambda, for the reason that [Serving#NOBODY] is none.
+  /// Refuses every inspection.
   FileSystemInspector NONE =
       new FileSystemInspector() {
         @Override

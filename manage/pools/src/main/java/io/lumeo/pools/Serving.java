@@ -7,14 +7,8 @@ import java.util.List;
 /// The NBD server of a pool, or [#NOBODY].
 @FunctionalInterface
 public interface Serving {
-  /// Nobody does. No lambda: an AOT cache holds none of an interface with constants and defaults.
-  Serving NOBODY =
-      new Serving() {
-        @Override
-        public List<ExportView> exports() {
-          return List.of();
-        }
-      };
+  /// Nobody does.
+  Serving NOBODY = List::of;
 
   /// What is served, to whom.
   List<ExportView> exports() throws IOException;

@@ -1,6 +1,5 @@
 package io.lumeo.storage;
 
-import io.lumeo.block.SortedStrings;
 import io.lumeo.storage.StorageFailure.Refused;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -292,14 +291,6 @@ public final class OwnTags {
   }
 
   private static Optional<String> valueOf(String key, Collection<String> tags) {
-    // A list asks this ten times for each volume.
-    if (tags instanceof SortedStrings sorted) {
-      var tag = sorted.firstWith(key);
-      return tag == null ? Optional.empty() : Optional.of(tag.substring(key.length()));
-    }
-    if (tags.isEmpty()) {
-      return Optional.empty();
-    }
     for (var tag : tags) {
       if (tag.startsWith(key)) {
         return Optional.of(tag.substring(key.length()));

@@ -1,6 +1,5 @@
 package io.lumeo.storage;
 
-import io.lumeo.block.SortedStrings;
 import io.lumeo.storage.RecordType.Component;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -171,9 +170,7 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
     }
     var raw = raw(type);
     if (raw == SortedSet.class) {
-      return itemType == String.class
-          ? SortedStrings.of(items.toArray(new String[items.size()]))
-          : Collections.unmodifiableSortedSet(new TreeSet<>(items));
+      return Collections.unmodifiableSortedSet(new TreeSet<>(items));
     }
     return raw == Set.class
         ? Collections.unmodifiableSet(new LinkedHashSet<>(items))

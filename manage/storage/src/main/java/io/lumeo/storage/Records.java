@@ -1,6 +1,5 @@
 package io.lumeo.storage;
 
-import io.lumeo.block.IsoInstant;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
 import java.time.DateTimeException;
@@ -38,8 +37,8 @@ public final class Records {
   /// The field that says which subtype of a sealed interface an object is.
   public static final String TYPE = "type";
 
-  private static final Instant EARLIEST = IsoInstant.parse("0001-01-01T00:00:00Z");
-  private static final Instant LATEST = IsoInstant.parse("9999-12-31T00:00:00Z");
+  private static final Instant EARLIEST = Instant.parse("0001-01-01T00:00:00Z");
+  private static final Instant LATEST = Instant.parse("9999-12-31T00:00:00Z");
 
   private Records() {}
 
@@ -58,7 +57,7 @@ public final class Records {
           items.isEmpty() ? List.of() : items.stream().map(Records::toTree).toList();
       case Optional<?> optional -> optional.isPresent() ? toTree(optional.get()) : null;
       case Enum<?> constant -> word(constant);
-      case Instant instant -> IsoInstant.format(instant);
+      case Instant instant -> instant.toString();
       case LocalDate _, Duration _, Path _ -> value.toString();
       default -> value;
     };
@@ -143,7 +142,7 @@ public final class Records {
   /// @param name what has this text, for the message: `field 'until'`
   public static Instant instant(String name, String text) throws InvalidJson {
     try {
-      var instant = IsoInstant.parse(text);
+      var instant = Instant.parse(text);
       if (!instant.isBefore(EARLIEST) && !instant.isAfter(LATEST)) {
         return instant;
       }

@@ -14,8 +14,6 @@ public final class Units {
   private static final String PREFIXES = "KMGTPE";
   private static final Pattern DURATION_PART = Pattern.compile("([0-9]+)(ms|[smhdw])");
 
-  private static final Pattern SMALL = Pattern.compile("\\d{1,6}(B|[KMGT](iB)?)");
-
   private Units() {}
 
   /// The bytes in a number of `B`, of `K` or `KiB`, and so on up to `EiB`.
@@ -42,14 +40,6 @@ public final class Units {
       throw new IllegalArgumentException("is too large; the largest size is just below 8EiB");
     }
     return OptionalLong.of(bytes.longValueExact());
-  }
-
-  /// The same for a number as text. Small whole numbers, such as the defaults of a configuration,
-  /// do not load `BigDecimal`, which would be a fortieth of a list's time.
-  public static OptionalLong bytes(String number, String unit) {
-    return SMALL.matcher(number + unit).matches()
-        ? OptionalLong.of(Long.parseLong(number) << (10 * (PREFIXES.indexOf(unit.charAt(0)) + 1)))
-        : bytes(new BigDecimal(number), unit);
   }
 
   /// A size in its largest whole unit, up to `T`: `1536M`.

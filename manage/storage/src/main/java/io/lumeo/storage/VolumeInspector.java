@@ -6,16 +6,11 @@ import org.jspecify.annotations.Nullable;
 /// needs this host for it, which attaches the volume as a block device.
 @FunctionalInterface
 public interface VolumeInspector {
-  /// Refuses every inspection. No lambda, whose class each start would have to link.
+  /// Refuses every inspection.
   VolumeInspector NONE =
-      new VolumeInspector() {
-        @Override
-        public Inspection inspect(
-            String inspection, String address, InspectionRequest request, Progress progress)
-            throws StorageFailure {
-          throw new StorageFailure.Unsupported(
-              "no host looks into the volumes of this pool; mount the snapshot with 'lumeo volume mount' and look yourself");
-        }
+      (_, _, _, _) -> {
+        throw new StorageFailure.Unsupported(
+            "no host looks into the volumes of this pool; mount the snapshot with 'lumeo volume mount' and look yourself");
       };
 
   /// Looks into one volume.

@@ -1,14 +1,16 @@
 package io.lumeo.storage;
 
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.function.DoubleToIntFunction;
-import java.util.function.DoubleToLongFunction;
 import java.util.regex.Pattern;
 
 /// Formats sizes, percentages, durations and untrusted names for people.
 public final class Words {
   private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
+  private static final BigDecimal KIB = BigDecimal.valueOf(1024);
   private static final int LONGEST = 80;
   private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
 
@@ -16,7 +18,7 @@ public final class Words {
 
   /// A size with up to two decimals, for plans and refusals: `15.81 GiB`.
   public static String bytes(long bytes) {
-    return bytes((double) bytes, _ -> 100, Math::round);
+    return bytes(BigDecimal.valueOf(bytes), _ -> 2, RoundingMode.HALF_UP);
   }
 
   /// A size with up to one decimal, for measurements and estimates: `15.8 GiB`.
@@ -26,38 +28,27 @@ public final class Words {
 
   /// The same for a rate or an average.
   public static String roughBytes(double bytes) {
-    return Double.isFinite(bytes) ? bytes(bytes, _ -> 10, Math::round) : bytes + " B";
+    return Double.isFinite(bytes)
+        ? bytes(BigDecimal.valueOf(bytes), _ -> 1, RoundingMode.HALF_UP)
+        : bytes + " B";
   }
 
   /// A size rounded down, for tables, where free space must not look larger than it is: `9.99 GiB`.
   public static String flooredBytes(long bytes) {
-    // A double would round more than 46 bits, times 100, to the nearest.
-    long leading = bytes & -Math.max(1, Long.highestOneBit(Math.abs(bytes)) >>> 45);
-    return bytes((double) leading, value -> value < 10 ? 100 : 10, parts -> (long) parts);
+    return bytes(BigDecimal.valueOf(bytes), value -> value < 10 ? 2 : 1, RoundingMode.DOWN);
   }
 
-  /// In the largest binary unit that leaves at least 1. Not by `BigDecimal`, which is slow to load.
-  ///
-  /// @param parts into how many parts a unit is divided, by the number of units: 10 or 100
+  /// In the largest binary unit that leaves at least 1.
   private static String bytes(
-      double bytes, DoubleToIntFunction parts, DoubleToLongFunction rounding) {
-    double value = Math.abs(bytes);
+      BigDecimal bytes, DoubleToIntFunction decimals, RoundingMode rounding) {
+    var value = bytes;
     int unit = 0;
-    while (value >= 1024 && unit < UNITS.length - 1) {
-      value /= 1024;
+    while (value.abs().compareTo(KIB) >= 0 && unit < UNITS.length - 1) {
+      value = value.divide(KIB);
       unit++;
     }
-    int perUnit = parts.applyAsInt(value);
-    long count = rounding.applyAsLong(value * perUnit);
-    long hundredths = count % perUnit * (100 / perUnit);
-    var text = new StringBuilder(bytes < 0 && count > 0 ? "-" : "").append(count / perUnit);
-    if (hundredths > 0) {
-      text.append('.').append(hundredths / 10);
-    }
-    if (hundredths % 10 > 0) {
-      text.append(hundredths % 10);
-    }
-    return text.append(' ').append(UNITS[unit]).toString();
+    var rounded = value.setScale(decimals.applyAsInt(value.abs().doubleValue()), rounding);
+    return rounded.stripTrailingZeros().toPlainString() + " " + UNITS[unit];
   }
 
   /// A ratio of 0 to 1 → `81.3 %`.

@@ -9,8 +9,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// The options that say which audit records to list. As parameters of the command's method they
-/// would cost 40 ms: Java parses the annotations of all parameters at each look at one.
+/// The options that say which audit records to list.
 final class AuditFilter {
   @Option(names = "--since", paramLabel = "TIME", description = "Only of the last 12h, 7d, …")
   private @Nullable Duration since;

@@ -43,7 +43,7 @@ public record ProcessEnvironment(
                 : Variables.real().get(name);
     return new ProcessEnvironment(
         environment,
-        Path.of(Configuration.USUAL_FILE),
+        Configuration.USUAL_FILE,
         Path.of("/var/lib/lumeo"),
         Connections.real(SshCommands.usualFolder(environment)),
         TimeSource.system(),

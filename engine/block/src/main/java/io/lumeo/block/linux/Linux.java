@@ -27,10 +27,6 @@ import java.lang.invoke.MethodHandle;
 /// **The fast path.** Asking for `errno` costs an allocation and a copy. [#pread] and [#pwrite] are
 /// first made without it; only when they answer less than was asked are they repeated with it,
 /// which positional I/O permits.
-///
-/// **The start.** The JVM generates code for each signature, which costs every command tens of
-/// milliseconds. So nearly all calls share one. The fast path and rare calls are linked on first
-/// use, and a command that reads only a few blocks never takes the fast path.
 @SuppressWarnings("restricted")
 public final class Linux {
   public static final int O_RDONLY = 0;
@@ -92,16 +88,8 @@ public final class Linux {
   private static final MemorySegment PREAD = find("pread");
   private static final MemorySegment PWRITE = find("pwrite");
 
-  /// Reads until the fast path is taken. Threads may miscount, which does no harm.
-  private static int slowReadsLeft = 1000;
-
-  /// Linked on first use.
-  private static final class Fast {
-    static final MethodHandle PREAD = LINKER.downcallHandle(Linux.PREAD, POSITIONAL);
-    static final MethodHandle PWRITE = LINKER.downcallHandle(Linux.PWRITE, POSITIONAL);
-
-    private Fast() {}
-  }
+  private static final MethodHandle PREAD_FAST = LINKER.downcallHandle(PREAD, POSITIONAL);
+  private static final MethodHandle PWRITE_FAST = LINKER.downcallHandle(PWRITE, POSITIONAL);
 
   /// Linked on first use.
   private static final class Deferred {
@@ -131,12 +119,8 @@ public final class Linux {
 
   /// Reads at `offset`; answers the byte count, which may be less than asked.
   public static long pread(int descriptor, MemorySegment target, long offset) {
-    if (slowReadsLeft > 0) {
-      slowReadsLeft--;
-      return callForLong(PREAD, descriptor, target, target.byteSize(), offset);
-    }
     try {
-      long count = (long) Fast.PREAD.invokeExact(descriptor, target, target.byteSize(), offset);
+      long count = (long) PREAD_FAST.invokeExact(descriptor, target, target.byteSize(), offset);
       return count >= 0 ? count : callForLong(PREAD, descriptor, target, target.byteSize(), offset);
     } catch (Throwable failure) {
       throw impossible(failure);
@@ -146,7 +130,7 @@ public final class Linux {
   /// Writes at `offset`; answers the byte count, which may be less than asked.
   public static long pwrite(int descriptor, MemorySegment source, long offset) {
     try {
-      long count = (long) Fast.PWRITE.invokeExact(descriptor, source, source.byteSize(), offset);
+      long count = (long) PWRITE_FAST.invokeExact(descriptor, source, source.byteSize(), offset);
       return count >= 0
           ? count
           : callForLong(PWRITE, descriptor, source, source.byteSize(), offset);

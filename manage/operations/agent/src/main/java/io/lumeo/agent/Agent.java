@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
 /// One thread calls [#run]; any thread or signal handler may call [#reload] and [#stop]. There is
 /// one agent per state folder: a second one is refused when it opens the state file.
 public final class Agent implements AutoCloseable {
+  private static final System.Logger LOG = System.getLogger(Agent.class.getName());
 
   /// The object name of audit log troubles.
   private static final String RECORD = "record";
@@ -64,9 +65,6 @@ public final class Agent implements AutoCloseable {
   private static final Duration LONG_HEARTBEAT_TIMEOUT = Duration.ofDays(1);
 
   private static final Duration HOUSEKEEPING_EVERY = Duration.ofHours(6);
-
-  /// Not static: lists use this class, and would start the logging.
-  private final System.Logger log = System.getLogger(Agent.class.getName());
 
   private final Parts parts;
   private final ConfigurationSource source;
@@ -267,7 +265,7 @@ public final class Agent implements AutoCloseable {
     if (hanging.isEmpty()) {
       supervisor.alive();
     } else {
-      log.log(
+      LOG.log(
           System.Logger.Level.ERROR,
           () -> "nothing is heard of %s; the agent must be started anew".formatted(hanging));
     }
@@ -446,7 +444,7 @@ public final class Agent implements AutoCloseable {
 
   /// Reports a failed round: always to the log, and to the state if that is writable.
   private void reportFailure(String name, String record, Throwable problem) {
-    log.log(
+    LOG.log(
         System.Logger.Level.WARNING, () -> "%s: %s".formatted(name, problem.getMessage()), problem);
     if (problem instanceof IOException) {
       try {
@@ -459,7 +457,7 @@ public final class Agent implements AutoCloseable {
                 String.valueOf(problem.getMessage()),
                 parts.time().instant());
       } catch (RuntimeException stateIsFull) {
-        log.log(System.Logger.Level.ERROR, "the state file takes no changes", stateIsFull);
+        LOG.log(System.Logger.Level.ERROR, "the state file takes no changes", stateIsFull);
       }
     }
   }
@@ -529,7 +527,7 @@ public final class Agent implements AutoCloseable {
     try {
       note("config.reload", result, reason);
     } catch (IOException notRecorded) {
-      log.log(System.Logger.Level.WARNING, "it was told to reload: " + reason, notRecorded);
+      LOG.log(System.Logger.Level.WARNING, "it was told to reload: " + reason, notRecorded);
     }
   }
 

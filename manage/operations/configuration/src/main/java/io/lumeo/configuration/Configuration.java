@@ -38,9 +38,8 @@ public record Configuration(
     MetricsSettings metrics,
     ServerSettings server,
     Optional<Path> file) {
-  /// The main file where none is named. As a constant it does not initialize this class, which most
-  /// lists have no time for.
-  public static final String USUAL_FILE = "/etc/lumeo/lumeo.yaml";
+  /// The main file where none is named.
+  public static final Path USUAL_FILE = Path.of("/etc/lumeo/lumeo.yaml");
 
   static final Section<Configuration> SECTION =
       Section.of(Configuration.class, "configuration", "What lumeo's agent and server are told")
@@ -109,7 +108,7 @@ public record Configuration(
   /// The options by which a command that is pasted into any shell finds this configuration. Without
   /// them the name of one of its systems would mean an ssh host, or this machine's LVM.
   public List<String> commandOptions() {
-    return file.filter(main -> !main.equals(Path.of(USUAL_FILE)))
+    return file.filter(main -> !main.equals(USUAL_FILE))
         .map(main -> List.of("--config", main.toString()))
         .orElse(List.of());
   }

@@ -7,6 +7,7 @@ import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.CronSyntaxException;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.Units;
+import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -160,7 +161,7 @@ final class Scalars {
     var schema = new LinkedHashMap<String, Object>();
     schema.put("minimum", minimum);
     schema.put("maximum", maximum);
-    var what = "a whole number from %s to %s".formatted(minimum, maximum); // %d loads the locale
+    var what = "a whole number from %d to %d".formatted(minimum, maximum);
     return Scalar.of(what, Yaml.Type.WHOLE, schema, text -> whole(text, minimum, maximum));
   }
 
@@ -261,7 +262,7 @@ final class Scalars {
       throw new WrongValue("has no unit; write B, KiB, MiB, GiB, TiB, PiB or EiB after it");
     }
     try {
-      var bytes = Units.bytes(parts.group(1), unit);
+      var bytes = Units.bytes(new BigDecimal(parts.group(1)), unit);
       if (bytes.isEmpty()) {
         throw new WrongValue(
             "has the unknown unit '%s'; use B, KiB, MiB, GiB, TiB, PiB or EiB"

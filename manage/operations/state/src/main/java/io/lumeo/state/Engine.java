@@ -4,14 +4,19 @@ import java.nio.file.Path;
 import java.util.function.Function;
 import org.jdbi.v3.core.Handle;
 import org.jdbi.v3.core.Jdbi;
-import org.jdbi.v3.core.statement.TemplateEngine;
+import org.jdbi.v3.core.statement.ColonPrefixSqlParser;
+import org.jdbi.v3.core.statement.SqlParser;
 
 /// The database backend: what differs between SQLite and PostgreSQL. All else is SQL that both
 /// understand: `ON CONFLICT`, not `INSERT OR REPLACE`, and only common functions.
 sealed interface Engine permits Sqlite, Postgres {
-  /// Makes a Jdbi start quickly: no statement is a template, and most are plain.
-  static Jdbi configured(Jdbi jdbi) {
-    return jdbi.setTemplateEngine(TemplateEngine.NOP).setSqlParser(new PlainSqlParser());
+  /// Caches parsed statements for the whole process, since parsing costs more than running most of
+  /// them.
+  SqlParser PARSER = new ColonPrefixSqlParser();
+
+  /// Makes a Jdbi use the shared parser.
+  static Jdbi sharing(Jdbi jdbi) {
+    return jdbi.setSqlParser(PARSER);
   }
 
   /// A new read connection, with snapshot isolation.

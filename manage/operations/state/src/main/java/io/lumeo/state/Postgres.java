@@ -77,7 +77,7 @@ final class Postgres implements Engine {
   }
 
   private static Jdbi jdbi(StateLocation.PostgresDatabase place, String settings) {
-    return Engine.configured(Jdbi.create(() -> connect(place, settings)))
+    return Engine.sharing(Jdbi.create(() -> connect(place, settings)))
         .registerArgument(new TextArgument());
   }
 

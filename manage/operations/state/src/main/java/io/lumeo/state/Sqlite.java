@@ -23,7 +23,7 @@ final class Sqlite implements Engine {
 
   private Sqlite(Path file, boolean readOnly, StateLock lock) {
     this.file = file;
-    this.ways = Engine.configured(Jdbi.create(source(file, readOnly)));
+    this.ways = Engine.sharing(Jdbi.create(source(file, readOnly)));
     this.lock = lock;
   }
 

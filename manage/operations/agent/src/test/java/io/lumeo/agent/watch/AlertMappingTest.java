@@ -171,7 +171,7 @@ class AlertMappingTest {
                 hosts: [{name: local, kind: pool, folder: /srv/my pool}]
                 """)
             .readFrom(Path.of("/srv/my pool/./lumeo.yaml"));
-    assertThat(own.readFrom(Path.of(Configuration.USUAL_FILE)).commandOptions()).isEmpty();
+    assertThat(own.readFrom(Configuration.USUAL_FILE).commandOptions()).isEmpty();
     assertThat(AlertMapping.settings(own, List.of()).rules())
         .flatMap(rule -> rule.next())
         .filteredOn(step -> step.startsWith("lumeo "))
