@@ -27,7 +27,11 @@ final class AccountStore {
             role TEXT NOT NULL,
             password TEXT NOT NULL,
             created INTEGER NOT NULL,
-            seen INTEGER);
+            seen INTEGER,
+            disabled INTEGER NOT NULL DEFAULT 0,
+            provider TEXT,
+            subject TEXT);
+          CREATE UNIQUE INDEX account_user_subject ON account_user (provider, subject);
           CREATE TABLE account_session (
             hash TEXT PRIMARY KEY,
             user TEXT NOT NULL,
@@ -41,22 +45,12 @@ final class AccountStore {
             role TEXT NOT NULL,
             created INTEGER NOT NULL,
             ends INTEGER,
-            used INTEGER);
+            used INTEGER,
+            scopes TEXT NOT NULL DEFAULT '',
+            author TEXT NOT NULL DEFAULT '');
           CREATE TABLE account_link (
             hash TEXT PRIMARY KEY,
             ends INTEGER NOT NULL);
-          """,
-          """
-          ALTER TABLE account_user ADD COLUMN disabled INTEGER NOT NULL DEFAULT 0;
-          ALTER TABLE account_user ADD COLUMN provider TEXT;
-          ALTER TABLE account_user ADD COLUMN subject TEXT;
-          CREATE UNIQUE INDEX account_user_subject ON account_user (provider, subject);
-          """,
-          """
-          ALTER TABLE account_token ADD COLUMN scopes TEXT NOT NULL DEFAULT '';
-          """,
-          """
-          ALTER TABLE account_token ADD COLUMN author TEXT NOT NULL DEFAULT '';
           """);
 
   /// The password hash of an OIDC user. No password matches it.

@@ -36,8 +36,6 @@ final class IdempotencyCache {
             type TEXT,
             headers TEXT,
             body BLOB);
-          """,
-          """
           CREATE INDEX reply_at ON reply (at);
           """);
 

@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /// The buckets of a cluster: its top folders, if their names are fit. A bucket exists while it has
 /// files, or a property that keeps it when it is empty. It is versioned if its folder's rule keeps
@@ -157,36 +156,14 @@ public final class Buckets {
     if (enabled ? old.isEnabled() : old.isSuspended()) {
       return;
     }
-    // The rule cannot be taken back, so first a change of nothing shows that the rest can follow.
-    boolean ruleIsEnough = enabled && stored.isEmpty();
-    if (!ruleIsEnough && !setSwitches(bucket, stored, stored.orElse(null))) {
-      throw mastersAreOlder();
-    }
     var changed = old.switchedAfter(files.enableVersioning(bucket), enabled);
-    if (!setSwitches(bucket, stored, changed.text()) && !ruleIsEnough) {
-      throw mastersAreOlder();
-    }
-  }
-
-  /// False if the leader is of an earlier build, which lets no gateway set them.
-  private boolean setSwitches(String bucket, Optional<String> expected, @Nullable String value)
-      throws IOException {
     try {
-      files.setProperty(S3Properties.VERSIONING + bucket, expected.orElse(null), value);
-      return true;
+      files.setProperty(S3Properties.VERSIONING + bucket, stored.orElse(null), changed.text());
     } catch (ClusterException e) {
-      if (e.code() == ClusterException.Code.DENIED) {
-        return false;
-      }
       throw e.code() == ClusterException.Code.STALE
           ? Code.OPERATION_ABORTED.because("another request has set the versioning; try again")
           : e;
     }
-  }
-
-  private static S3Exception mastersAreOlder() {
-    return Code.NOT_IMPLEMENTED.because(
-        "the masters are too old to suspend or resume versioning; upgrade them first");
   }
 
   private static Versioning versioning(Optional<String> stored) {

@@ -10,8 +10,8 @@ import java.util.stream.Stream;
 /// When versioning was enabled and suspended in a bucket. S3 calls a version `null` that was made
 /// while it was not enabled. Ids only rise, so the id of a version tells when it was made.
 ///
-/// Not every writer knows of a suspension: the gateway of an earlier build promises a number for
-/// each version. So one that is made meanwhile is `null` only if its writer has marked it.
+/// Not every writer knows of a suspension: commands and mounts promise a number for each version.
+/// So one that is made meanwhile is `null` only if its writer has marked it.
 ///
 /// @param switches the ids after which it was enabled, suspended, enabled and so on; none while the
 ///   folder's rule keeps no versions

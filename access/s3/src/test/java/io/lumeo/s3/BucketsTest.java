@@ -11,7 +11,6 @@ import io.lumeo.cluster.protocol.FilePage;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.testing.RecordSamples;
-import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -22,7 +21,6 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class BucketsTest {
-  private int changesOfRules;
 
   /// Or nothing could be deleted there, just when that is what helps.
   @Test
@@ -34,18 +32,7 @@ class BucketsTest {
   }
 
   @Test
-  void underAnEarlierLeaderVersioningIsEnabledWholeAndSuspendedNotAtAll() throws IOException {
-    var buckets = refusing(Code.DENIED);
-    assertThatThrownBy(() -> buckets.setVersioning("folder", false))
-        .hasMessageContaining("upgrade");
-    assertThat(changesOfRules).isZero();
-
-    buckets.setVersioning("folder", true);
-    assertThat(changesOfRules).isOne();
-  }
-
-  @Test
-  void whatAnEarlierGatewayWritesDuringASuspensionKeepsItsNumber() {
+  void whatAnotherClientWritesDuringASuspensionKeepsItsNumber() {
     var suspended = Versioning.ALWAYS.switchedAfter(10, false);
     var mark = suspended.mark("b/k");
     assertThat(suspended.idOf(version(11, "b/k", mark))).isEqualTo("null");
@@ -72,7 +59,6 @@ class BucketsTest {
                 switch (method.getName()) {
                   case "property" -> Optional.empty();
                   case "rules" -> List.of(FolderRule.DEFAULT);
-                  case "enableVersioning" -> (long) ++changesOfRules;
                   case "list" ->
                       new FilePage(RecordSamples.of(FileVersion.class), List.of(), null, false);
                   default -> throw new ClusterException(code, "refused");

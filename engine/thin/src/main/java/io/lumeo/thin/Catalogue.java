@@ -54,8 +54,7 @@ import org.jspecify.annotations.Nullable;
 /// Either way it is left out and the others count, each for itself: what a lost line said of a
 /// device that exists is asked of the user again, rather than of all devices after it.
 ///
-/// Opening writes nothing; the first change puts the file in order, and one of version 1, which
-/// knew neither semicolons nor rollbacks, in this version's.
+/// Opening writes nothing; the first change puts the file in order.
 ///
 /// The last line may be `closed` with a [ClosingNote]. It is no change and no part of the journal:
 /// the next change or commit cuts it off.
@@ -66,7 +65,6 @@ final class Catalogue implements Closeable {
   private static final int MAX_BYTES = 1 << 30;
   private static final System.Logger LOG = System.getLogger(Catalogue.class.getName());
   private static final String HEADER = "lumeo-catalogue 2";
-  private static final String FIRST_HEADER = "lumeo-catalogue 1";
   private static final String NOTE = "closed";
 
   /// Where the record begins in a line: after the checksum and a space.
@@ -89,8 +87,7 @@ final class Catalogue implements Closeable {
   ///
   /// @param creationTime the device's creation time on the pool's snapshot clock: tells whether the
   ///   device with this id is still the one meant, or another that was made outside Lumeo
-  /// @param originId the device it was made from, whatever became of it, or null; a journal that an
-  ///   older Lumeo wrote has none
+  /// @param originId the device it was made from, whatever became of it, or null
   record Entry(Volume volume, long transactionId, int creationTime, @Nullable ThinId originId) {
     /// Whether this was made from the device of `origin`, and not from an older one that had its
     /// name or its number. Every snapshot is a tick of the clock, so it is younger on it than what
@@ -150,9 +147,6 @@ final class Catalogue implements Closeable {
   /// Whether the file cannot be appended to: it is not there, a line in its middle is damaged, or a
   /// change failed half-way.
   private boolean unordered;
-
-  /// Whether the file is of another version than this writes, and so is not appended to.
-  private boolean old;
 
   /// How often anything of it was changed, over all of the pool's life. The options' record says
   /// how often before that record and what follows it; so it goes on when the file is written anew.
@@ -251,7 +245,7 @@ final class Catalogue implements Closeable {
   /// A file whose first line is not ours is foreign, unless it is the beginning of ours.
   private void requireCatalogue(boolean hasHeader, byte[] content) throws StorageException {
     var text = new String(content, StandardCharsets.UTF_8);
-    if (!hasHeader && !line(HEADER).startsWith(text) && !line(FIRST_HEADER).startsWith(text)) {
+    if (!hasHeader && !line(HEADER).startsWith(text)) {
       throw new StorageException.Damaged(
           "%s is not a Lumeo catalogue; move it away, and volumes will appear as thin-<id>"
               .formatted(file));
@@ -311,16 +305,12 @@ final class Catalogue implements Closeable {
         var fields = fields(record, space);
         options = options(fields);
         dataBlockBytes = Long.parseLong(fields.getOrDefault("block-size", "0"));
-        var changes = fields.get("changes");
-        if (changes != null) {
-          changeCount = Long.parseLong(changes) - 1;
-          wholeHistory |= changeCount < 0;
-        }
+        changeCount = Long.parseLong(required(fields, "changes")) - 1;
+        wholeHistory |= changeCount < 0;
         uuid = UUID.fromString(required(fields, "uuid"));
       }
       case "lumeo-catalogue" -> {
-        old = record.equals(FIRST_HEADER);
-        if (!old && !record.equals(HEADER)) {
+        if (!record.equals(HEADER)) {
           throw new StorageException.Unsupported(
               "%s was written by a newer Lumeo (%s); open the pool with that one"
                   .formatted(file, record));
@@ -380,10 +370,10 @@ final class Catalogue implements Closeable {
     return note;
   }
 
-  /// Whether the pool was changed, and the file takes a note. One that is missing, damaged or old
-  /// is not written anew for that.
+  /// Whether the pool was changed, and the file takes a note. One that is missing or damaged is not
+  /// written anew for that.
   synchronized boolean isNoteDue() {
-    return noteDue && !unordered && !old;
+    return noteDue && !unordered;
   }
 
   PoolOptions options() {
@@ -404,7 +394,7 @@ final class Catalogue implements Closeable {
     return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
   }
 
-  /// For a repair without a superblock; 0 if the pool was made by others or by an older Lumeo.
+  /// For a repair without a superblock; 0 if the pool was made by others.
   long dataBlockBytes() {
     return dataBlockBytes;
   }
@@ -523,7 +513,7 @@ final class Catalogue implements Closeable {
     var bytes = text.toString().getBytes(StandardCharsets.UTF_8);
     try {
       toItsEnd(() -> {
-        if (unordered || old) {
+        if (unordered) {
           rewrite(records);
         } else {
           append(bytes);
@@ -662,7 +652,6 @@ final class Catalogue implements Closeable {
     unordered = true; // until its name is durable
     syncDirectory(file);
     unordered = false;
-    old = false;
   }
 
   /// Returns the new file, open for writing.
@@ -813,7 +802,6 @@ final class Catalogue implements Closeable {
 
   private static PoolOptions options(Map<String, String> fields) {
     var step = fields.get("extend-step");
-    var period = fields.get("commit-period"); // older catalogues have none
     return new PoolOptions(
         Long.parseLong(required(fields, "low-water-blocks")),
         Boolean.parseBoolean(required(fields, "zero")),
@@ -826,7 +814,7 @@ final class Catalogue implements Closeable {
             : new AutoExtension(
                 Long.parseLong(step), Long.parseLong(required(fields, "extend-maximum"))),
         Long.parseLong(required(fields, "metadata-cache")),
-        period == null ? PoolOptions.DEFAULT.commitPeriod() : Duration.parse(period));
+        Duration.parse(required(fields, "commit-period")));
   }
 
   private static void putIfPresent(Map<String, String> fields, String key, @Nullable Object value) {

@@ -74,27 +74,6 @@ class CatalogueTest {
   }
 
   @Test
-  void optionsFromBeforeThereWasACommitPeriodHaveTheDefault() throws IOException {
-    try (var catalogue = open()) {
-      catalogue.setOptions(
-          PoolOptions.DEFAULT
-              .withLowWaterBlocks(7)
-              .withCommitPeriod(java.time.Duration.ofSeconds(9)));
-    }
-    var older = new StringBuilder();
-    for (var line : Files.readAllLines(file)) {
-      older.append(
-          line.contains("commit-period")
-              ? line(line.substring(9).replaceFirst(" commit-period=\\S+", ""))
-              : line + "\n");
-    }
-    Files.writeString(file, older);
-    try (var catalogue = open()) {
-      assertThat(catalogue.options()).isEqualTo(PoolOptions.DEFAULT.withLowWaterBlocks(7));
-    }
-  }
-
-  @Test
   void aVolumeKeepsItsUuidWhenTheFileIsMoved() throws IOException {
     var volume = entry(1, "v").volume();
     String uuid;
@@ -217,7 +196,7 @@ class CatalogueTest {
       strings = {
         "x",
         "[Unit]\nDescription=foreign",
-        "00000000 lumeo-catalogue 1\n",
+        "00000000 lumeo-catalogue 2\n",
         "\n\n",
         "\u0000"
       })
@@ -235,7 +214,7 @@ class CatalogueTest {
     Files.writeString(file, line("lumeo-catalogue 3"));
     assertThatThrownBy(this::open).isInstanceOf(StorageException.Unsupported.class);
 
-    Files.writeString(file, line("lumeo-catalogue 1") + line("encrypt id=7"));
+    Files.writeString(file, line("lumeo-catalogue 2") + line("encrypt id=7"));
     assertThatThrownBy(this::open)
         .isInstanceOf(StorageException.Unsupported.class)
         .hasMessageContaining("'encrypt'");
@@ -256,7 +235,7 @@ class CatalogueTest {
         "options zero=true"
       })
   void aLineThatMakesNoSenseIsToldByItsNumber(String record) throws IOException {
-    Files.writeString(file, line("lumeo-catalogue 1") + line(record));
+    Files.writeString(file, line("lumeo-catalogue 2") + line(record));
 
     assertThatThrownBy(this::open)
         .isInstanceOf(StorageException.Damaged.class)
@@ -336,25 +315,6 @@ class CatalogueTest {
     }
   }
 
-  /// A Lumeo that knows version 1 alone would take what stands together for one entry.
-  @Test
-  void oneOfTheFirstVersionIsWrittenAnewByTheFirstChange() throws IOException {
-    var entry = "put id=1 name=v size=512 kind=VOLUME transaction=0 time=0";
-    var first = line("lumeo-catalogue 1") + line(entry);
-    Files.writeString(file, first);
-    try (var catalogue = open()) {
-      assertThat(catalogue.entries()).hasSize(1);
-      assertThat(file).content().isEqualTo(first);
-
-      catalogue.putTogether(List.of(entry(2, "w"), entry(3, "x")));
-    }
-    assertThat(file).content().startsWith(line("lumeo-catalogue 2"));
-    try (var catalogue = open()) {
-      assertThat(catalogue.entries()).hasSize(3);
-      assertThat(catalogue.changeCount()).isEqualTo(2);
-    }
-  }
-
   @Test
   void aRollbackIsKnownUntilItsEndIsWrittenDown() throws IOException {
     var rollback = new Catalogue.Rollback(entry(1, "after"), 7);
@@ -404,7 +364,7 @@ class CatalogueTest {
   @Test
   void aCatalogueThatCountedNothingYetIsCountedFromItsLines() throws IOException {
     var entry = "put id=1 name=v size=512 kind=VOLUME transaction=0 time=0";
-    Files.writeString(file, line("lumeo-catalogue 1") + line(entry) + line("drop 1"));
+    Files.writeString(file, line("lumeo-catalogue 2") + line(entry) + line("drop 1"));
     try (var catalogue = open()) {
       assertThat(catalogue.changeCount()).isEqualTo(2);
     }

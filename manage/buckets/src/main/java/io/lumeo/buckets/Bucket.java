@@ -35,7 +35,7 @@ public final class Bucket {
   private static final String CHUNKS = "chunks/";
 
   /// Ends the key of an empty object that marks a manifest as trashed. The manifest stays, so that
-  /// a Lumeo that knows no trash keeps the chunks too.
+  /// its chunks remain referenced.
   private static final String TRASH = ".trash";
 
   private final ObjectStore store;
@@ -84,10 +84,6 @@ public final class Bucket {
         Comparator.comparing((StoredCopy copy) -> copy.manifest().takenAt())
             .thenComparing(StoredCopy::id));
     var marks = bySum(listing, COPIES, TRASH);
-    // A Lumeo that knows no trash leaves the mark when it writes the copy again.
-    manifests.forEach((id, manifest) ->
-        marks.computeIfPresent(
-            id, (_, mark) -> manifest.modifiedAt().isAfter(mark.modifiedAt()) ? null : mark));
     var kept = new ArrayList<StoredCopy>();
     var trash = new ArrayList<TrashedCopy>();
     for (var copy : copies) {

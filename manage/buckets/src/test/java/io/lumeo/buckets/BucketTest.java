@@ -335,20 +335,6 @@ class BucketTest {
   }
 
   @Test
-  void whatAnOlderLumeoHasCopiedAgainIsNotInTheTrash() throws StorageFailure {
-    write(0);
-    var copy = upload(snapshot("monday")).copy();
-    bucket.trash(copy);
-    store.advance(Change.Trash.USUAL_TIME);
-
-    var key = "copies/" + copy.id();
-    store.put(key, store.get(key, Manifest.MAX_BYTES).orElseThrow());
-
-    assertThat(bucket.contents().copies()).containsExactly(copy);
-    assertThatThrownBy(() -> bucket.prune(Set.of(copy.id()), NONE)).isInstanceOf(Refused.class);
-  }
-
-  @Test
   void aDeletionThatIsCutOffBringsNothingBackFromTheTrash() throws StorageFailure {
     write(0);
     var copy = upload(snapshot("monday")).copy();

@@ -12,8 +12,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;
 
-/// The driver of `kind: ceph`: the RBD images of one cluster. Every reading of a configuration
-/// loads this class, so it refers to the rest of its package only when a system is opened.
+/// The driver of `kind: ceph`: the RBD images of one cluster.
 public final class CephDriver implements StorageDriver {
   private static final String USUAL_CONF = "/etc/ceph/ceph.conf";
 

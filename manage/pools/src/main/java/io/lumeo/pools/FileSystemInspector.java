@@ -13,14 +13,8 @@ import java.io.IOException;
 public interface FileSystemInspector {
   /// Refuses every inspection.
   FileSystemInspector NONE =
-      new FileSystemInspector() {
-        @Override
-        public Inspection inspect(
-            String inspection, BlockDevice device, InspectionRequest request, Progress progress)
-            throws StorageFailure {
-          return VolumeInspector.NONE.inspect(inspection, "", request, progress);
-        }
-      };
+      (inspection, _, request, progress) ->
+          VolumeInspector.NONE.inspect(inspection, "", request, progress);
 
   /// Looks into one volume.
   ///

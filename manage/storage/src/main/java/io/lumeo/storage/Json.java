@@ -32,8 +32,7 @@ import tools.jackson.core.util.DefaultPrettyPrinter;
 /// The JSON parser and writer: text to and from trees of [Map], [List], [String], [Long], [Double],
 /// [Boolean] and null, and of [BigInteger] for what has 64 bits and no sign.
 ///
-/// Only Jackson's streaming half is used: a command that is to be over in 200 ms has no time to
-/// start its data binding, and [Records] does what we need of that.
+/// Only Jackson's streaming half is used; [Records] does the data binding.
 public final class Json {
   /// Records nest a few levels deep; more is somebody's mistake.
   private static final int MAX_DEPTH = 16;

@@ -10,7 +10,6 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.compatibility.Machines.Machine;
-import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -44,13 +43,6 @@ final class ClusterOnMachines implements AutoCloseable {
   }
 
   void start(Path dir) throws IOException {
-    start(dir, Path.of(Launcher.path()));
-  }
-
-  /// The same with another build.
-  ///
-  /// @param launcher the `bin/lumeo` that the nodes run until they are upgraded
-  void start(Path dir, Path launcher) throws IOException {
     var shape =
         new LocalCluster.Shape(
             3, 4, 2, node -> hosts.computeIfAbsent(node, machines::add).address());
@@ -63,7 +55,6 @@ final class ClusterOnMachines implements AutoCloseable {
       }
     }
     processes = new ProcessCluster(layout, node -> machine(node).enter(), logs);
-    nodes().forEach(node -> processes.install(node, launcher));
     nodes().forEach(this::start);
     // The first node of a build creates the AOT cache, which takes minutes on a busy machine.
     awaitThat(Timeouts.LONG_JOB, this::status);
@@ -107,9 +98,8 @@ final class ClusterOnMachines implements AutoCloseable {
     processes.start(node);
   }
 
-  /// Stops a node with SIGTERM, and starts it with this build.
+  /// Stops a node with SIGTERM, and starts it again.
   void upgrade(String node) {
-    processes.install(node, Path.of(Launcher.path()));
     assertThat(processes.stop(node)).as("the exit code of " + node).isZero();
     start(node);
   }

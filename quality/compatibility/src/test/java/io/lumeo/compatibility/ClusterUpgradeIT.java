@@ -7,8 +7,6 @@ import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.ClusterFolder;
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Software;
 import io.lumeo.server.WholeCommand;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.Launcher;
@@ -33,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `lumeo cluster upgrade` on real processes, from each [EarlierBuild] to this one.
+/// `lumeo cluster upgrade --all` on real processes under load.
 @Nightly
 @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
 @Tag("network")
@@ -52,34 +50,14 @@ class ClusterUpgradeIT {
   Path folder;
 
   @Test
-  void noCallOfAClientFailsFromTheProtocolBefore() throws Exception {
-    try (var up = start(EarlierBuild.BEFORE_FILES)) {
-      try (var client = clientOfAVolume(up)) {
-        client.step();
-        install(Path.of(Launcher.path()));
-
-        assertThat(underLoad(client, () -> upgradeFromEarlier(client))).hasSize(9);
-        await()
-            .until(() ->
-                lumeo("cluster", "status").stdout().contains("version:  " + Software.CURRENT));
-
-        assertThat(underLoad(client, this::restartGateways)).hasSize(2);
-        client.readAll();
-      }
-      scrubAndStop(up);
-    }
-  }
-
-  @Test
   void noCallOnVolumesFilesOrBucketsFails() throws Exception {
-    try (var up = start(EarlierBuild.WITH_FILES)) {
+    try (var up = start()) {
       try (var client = clientOfAVolume(up);
           var admin = AdminClient.open(new ClusterFolder(cluster()).credentials());
           var files = new FileLoad(admin, new Random(1))) {
         var s3 = clientOfABucket();
         s3.step();
         files.awaitProgress();
-        install(Path.of(Launcher.path()));
 
         assertThat(underLoad(client, () -> during(this::restartAll, s3::step))).hasSize(9);
 
@@ -99,16 +77,12 @@ class ClusterUpgradeIT {
     new PageRunner(folder).run(Document.read(page));
   }
 
-  private Tool.Background start(EarlierBuild build) throws IOException {
-    return EarlierBuild.program(install(build.launcher(folder)))
+  private Tool.Background start() {
+    return Tool.of(List.of(Launcher.path()))
+        .with("JAVA_HOME", System.getProperty("java.home"))
+        .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
+        .within(Timeouts.LONG_JOB)
         .start("cluster", "up", cluster(), "--restart-after", "1s");
-  }
-
-  /// The supervisor starts nodes by the name that it was called by; so this link is installed.
-  private Path install(Path launcher) throws IOException {
-    var installed = folder.resolve("lumeo");
-    Files.deleteIfExists(installed);
-    return Files.createSymbolicLink(installed, launcher);
   }
 
   private PatientClient clientOfAVolume(Tool.Background up) throws IOException {
@@ -130,39 +104,11 @@ class ClusterUpgradeIT {
     assertThat(up.awaitEnd()).isZero();
   }
 
-  /// With `--all`, since two builds of one release and protocol cannot be told apart.
   private List<RollingUpgrade.Step> restartAll() throws StorageFailure {
-    var upgrade = upgrade(this::stop);
+    var upgrade = Upgrades.of(new ClusterFolder(cluster()), this::stop);
     var plan = upgrade.plan(true);
     upgrade.run(plan);
     return plan;
-  }
-
-  /// A gateway of protocol 1.0 fails the requests that come while it stops, as the manual says. So
-  /// the client is held for just that long.
-  private List<RollingUpgrade.Step> upgradeFromEarlier(PatientClient client) throws StorageFailure {
-    var upgrade =
-        upgrade(step -> {
-          synchronized (step.role() == Peer.Role.GATEWAY ? client : step) {
-            stop(step);
-          }
-        });
-    var plan = upgrade.plan(false);
-    upgrade.run(plan);
-    return plan;
-  }
-
-  /// Those of this build, with the client never held.
-  private List<RollingUpgrade.Step> restartGateways() throws StorageFailure {
-    var upgrade = upgrade(this::stop);
-    var plan =
-        upgrade.plan(true).stream().filter(step -> step.role() == Peer.Role.GATEWAY).toList();
-    upgrade.run(plan);
-    return plan;
-  }
-
-  private RollingUpgrade upgrade(RollingUpgrade.Restart restart) throws StorageFailure {
-    return Upgrades.of(new ClusterFolder(cluster()), restart);
   }
 
   /// Returns when the process has ended. The supervisor starts the next.

@@ -13,7 +13,6 @@ import io.lumeo.cluster.protocol.Slot;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.InMemory;
-import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,8 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A round causes a fault, holds it, ends it, and waits for a durable write. Mostly the next then
 /// begins while the cluster still heals. A round that begins with a whole cluster takes away one
 /// node that has work, and waits for the writes *before* it gives the node back. Now and then a
-/// round upgrades one node of each role instead. At night the nodes begin with an [EarlierBuild],
-/// so that the faults meet mixed builds.
+/// round upgrades one node of each role instead.
 ///
 /// `-Drounds=N` runs more, `-Dseed=N` other faults; `-Delection=3000` gives the masters of a
 /// starved machine so many milliseconds. The history and the logs stay in `target/faults/SEED`.
@@ -83,8 +81,7 @@ class FaultRoundsIT {
 
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
-  void whatWasFlushedSurvivesAndNothingStaleIsRead(
-      @TempDir(factory = InMemory.class) Path dir, @TempDir Path builds)
+  void whatWasFlushedSurvivesAndNothingStaleIsRead(@TempDir(factory = InMemory.class) Path dir)
       throws IOException, StorageFailure {
     var results = Files.createDirectories(Path.of("target", "faults", Long.toString(SEED)));
     try (var old = Files.list(results)) {
@@ -93,7 +90,7 @@ class FaultRoundsIT {
       }
     }
     try (var cluster = new ClusterOnMachines(dir, results)) {
-      cluster.start(dir, firstLauncher(builds));
+      cluster.start(dir);
       createVolume(cluster);
       var nemesis = new Nemesis(cluster, history, random);
       try (var clients = new RegisterClients(history, VOLUME, cluster.gateways(), random);
@@ -135,12 +132,6 @@ class FaultRoundsIT {
       history.save(results.resolve("history.edn"));
     }
     assertLinearizable();
-  }
-
-  private static Path firstLauncher(Path builds) throws IOException {
-    return Boolean.getBoolean("nightly") || EarlierBuild.WITH_FILES.isGiven()
-        ? EarlierBuild.WITH_FILES.launcher(builds)
-        : Path.of(Launcher.path());
   }
 
   /// As `lumeo cluster upgrade --all` does, but only one node of each role: the next that has not

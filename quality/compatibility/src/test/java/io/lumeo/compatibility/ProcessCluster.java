@@ -41,7 +41,6 @@ final class ProcessCluster implements AutoCloseable {
   private final LocalCluster layout;
   private final Function<String, List<String>> prefix;
   private final Map<String, Tool.Background> running = new ConcurrentHashMap<>();
-  private final Map<String, String> launchers = new ConcurrentHashMap<>();
   private final Path logs;
   private final AdminClient admin;
 
@@ -88,15 +87,10 @@ final class ProcessCluster implements AutoCloseable {
     return admin;
   }
 
-  /// Has a node run this `bin/lumeo` from its next start on.
-  void install(String node, Path launcher) {
-    launchers.put(node, launcher.toString());
-  }
-
   /// Starts a node that does not run, and does not wait for it.
   void start(String node) {
     var command = new ArrayList<>(prefix.apply(node));
-    command.add(launchers.getOrDefault(node, Launcher.path()));
+    command.add(Launcher.path());
     var process =
         Tool.of(command)
             .with("JAVA_HOME", System.getProperty("java.home"))

@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.ProtocolVersion;
+import io.lumeo.cluster.protocol.Redundancy;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -16,17 +19,21 @@ class MixedMastersTest {
   @Test
   void onlyWhatTheOlderMasterCouldNotReadIsRefusedUntilItIsUpgraded() throws IOException {
     var it = new Scenario(new Random(1));
-    var newer = new FileRequest.Change(1, new FileChange.SetProperty("key", null, "value"));
-    it.cluster.oldestMaster = () -> ProtocolVersion.FIRST;
+    var rule =
+        new FolderRule("", Duration.ofHours(1), Duration.ofHours(1), new Redundancy(3, null));
+    var newer = new FileRequest.Change(1, new FileChange.SetRule(rule));
+    it.cluster.oldestMaster = () -> ProtocolVersion.CURRENT;
 
-    assertRefused(() -> it.cluster.call(newer), Code.REFUSED, "still runs protocol 1.0");
+    assertRefused(
+        () -> it.cluster.call(newer),
+        Code.REFUSED,
+        "still runs protocol " + ProtocolVersion.CURRENT);
     it.cluster.snapshot(Scenario.VOLUME, "mixed");
     it.fill(2);
     it.assertFilled(it.volume, 2);
 
-    it.cluster.oldestMaster = () -> ProtocolVersion.CURRENT;
+    it.cluster.oldestMaster = () -> NextVersion.NUMBER;
     it.cluster.call(newer);
-    assertThat(it.cluster.call(new FileRequest.ListProperties("", "", 1)).values())
-        .containsEntry("key", "value");
+    assertThat(it.cluster.state().files().rules()).contains(rule);
   }
 }

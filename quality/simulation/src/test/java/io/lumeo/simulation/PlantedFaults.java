@@ -300,7 +300,9 @@ final class PlantedFaults {
               "upgrade",
               "the leader logs a command that an old master cannot read",
               new Edit(
-                  "master/Proposals", "oldest.isBefore(CommandCodec.since(command))", "false")),
+                  "master/Proposals",
+                  "oldest.isBefore(settings.requiredVersion().apply(command))",
+                  "false")),
           fault(
               "space",
               "garbage is never deleted",

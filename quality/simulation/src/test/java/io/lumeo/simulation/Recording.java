@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,8 +16,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// The messages of an earlier version of the protocol, as `cluster/network` has recorded them.
-/// Thread-safe.
+/// The messages of a protocol version as `cluster/network` has recorded them, without those that
+/// [NextVersion] introduces. Thread-safe.
 final class Recording {
   private static final String FILE =
       "cluster/network/src/main/resources/io/lumeo/cluster/network/wire-%s.txt";
@@ -30,7 +31,9 @@ final class Recording {
 
   Recording(ProtocolVersion version) {
     try {
-      var lines = Files.readAllLines(Repository.root().resolve(FILE.formatted(version)));
+      var lines =
+          new ArrayList<>(Files.readAllLines(Repository.root().resolve(FILE.formatted(version))));
+      lines.removeIf(NextVersion::introduces);
       for (var line : lines) {
         var words = line.split(" ", -1);
         if (words[0].equals("record") || words[0].equals("field")) {

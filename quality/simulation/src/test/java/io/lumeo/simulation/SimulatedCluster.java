@@ -128,7 +128,7 @@ final class SimulatedCluster {
   final Timings timings;
 
   /// What the masters are told of the oldest among them.
-  Supplier<ProtocolVersion> oldestMaster = () -> ProtocolVersion.CURRENT;
+  Supplier<ProtocolVersion> oldestMaster = () -> NextVersion.NUMBER;
 
   final SimulatedClock clock = new SimulatedClock();
   final SimulatedNetwork network;
@@ -476,7 +476,8 @@ final class SimulatedCluster {
             peers,
             replicated,
             machine,
-            new Master.Settings("simulated", timings, () -> oldestMaster.get()));
+            new Master.Settings(
+                "simulated", timings, () -> oldestMaster.get(), NextVersion::requiredBy));
 
     if (backup != null) {
       master.restoreFrom(backup);

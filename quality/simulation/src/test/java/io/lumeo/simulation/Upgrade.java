@@ -4,7 +4,6 @@ import static io.lumeo.cluster.protocol.ProtocolVersion.CURRENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.metadata.CommandCodec;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.NodeMode;
@@ -24,15 +23,13 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/// Takes a simulated cluster from the previous version of the protocol to the present one, node by
-/// node, in the midst of a history. Unlike `lumeo cluster upgrade`, it waits for nothing to heal.
+/// Takes a simulated cluster from the current protocol version to the [NextVersion], node by node,
+/// in the midst of a history. Unlike `lumeo cluster upgrade`, it waits for nothing to heal.
 ///
 /// An old node runs today's code behind the [Recording] of its version: it neither sends nor takes
 /// a later request or field, and a master must never be given a later command.
 final class Upgrade {
-  private static final ProtocolVersion PREVIOUS =
-      new ProtocolVersion(CURRENT.major(), CURRENT.minor() - 1);
-  private static final Recording RECORDING = new Recording(PREVIOUS);
+  private static final Recording RECORDING = new Recording(CURRENT);
 
   /// That of the manual, and the one in which the new features meet the most old nodes.
   private static final List<List<Role>> ORDERS =
@@ -64,8 +61,8 @@ final class Upgrade {
 
   /// Makes all nodes old.
   void begin() {
-    // The cluster was started with the present version, whose last proposals must commit first.
-    cluster.oldestMaster = () -> PREVIOUS;
+    // The cluster was started with the next version, whose last proposals must commit first.
+    cluster.oldestMaster = () -> CURRENT;
     cluster.run(Duration.ofMillis(20));
     waiting.addAll(cluster.names());
     Collections.shuffle(waiting, random);
@@ -128,16 +125,16 @@ final class Upgrade {
       return RECORDING.has(request)
           ? service.handle(from, RECORDING.trimmed(request)).thenApply(RECORDING::trimmed)
           : ClusterException.failure(
-              ClusterException.Code.INVALID, "protocol %s has no such request".formatted(PREVIOUS));
+              ClusterException.Code.INVALID, "protocol %s has no such request".formatted(CURRENT));
     };
   }
 
   /// Hears of each command as it is committed.
   void check(Command command) {
-    if (oldestMaster().equals(PREVIOUS)) {
-      assertThat(CommandCodec.since(command))
+    if (oldestMaster().equals(CURRENT)) {
+      assertThat(NextVersion.requiredBy(command))
           .as("an old master cannot read %s", command)
-          .isLessThan(CURRENT);
+          .isLessThan(NextVersion.NUMBER);
     }
   }
 
@@ -165,6 +162,8 @@ final class Upgrade {
   }
 
   private ProtocolVersion oldestMaster() {
-    return cluster.log.members().stream().anyMatch(it -> isOld(it.node())) ? PREVIOUS : CURRENT;
+    return cluster.log.members().stream().anyMatch(it -> isOld(it.node()))
+        ? CURRENT
+        : NextVersion.NUMBER;
   }
 }

@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 
 /// Stores the active mounts: one `<volume>.json` each, in the folder `mounts` of the pool's
@@ -72,13 +71,10 @@ final class MountRecords {
     return mount;
   }
 
-  /// Forgets the volume, and what an older Lumeo has put beside its record; with the last one the
-  /// folder goes too.
+  /// Forgets the volume; with the last one the directory is removed.
   void remove(String volume) throws IOException {
     try (var records = open()) {
-      for (var suffix : List.of(".pid", ".log", RECORD)) {
-        records.delete(volume + suffix);
-      }
+      records.delete(volume + RECORD);
       Files.deleteIfExists(folder);
     } catch (DirectoryNotEmptyException | NoSuchFileException _) {
       return; // others are mounted, or nothing was

@@ -29,6 +29,6 @@ class RestartCommandTest {
   }
 
   private static Step at(String address) {
-    return new Step("d1", Peer.Role.DATANODE, address, "protocol 1.0");
+    return new Step("d1", Peer.Role.DATANODE, address, "0.1.0 (protocol 1.1)");
   }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// @param round of the last sync of that decision, or [#NO_ROUND]
 /// @param provisioned the decision that last made it thin or thick, or 0
 /// @param lineage with whom it may share blocks
-/// @param label null if an earlier release has made it
+/// @param label null until a master or the source of a resync supplies it
 record ReplicaHeader(
     ReplicaState state,
     long generation,

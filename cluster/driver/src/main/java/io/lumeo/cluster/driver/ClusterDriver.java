@@ -9,8 +9,7 @@ import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 
-/// The driver of `kind: lumeofs`. Every reading of a configuration loads this class, so it refers
-/// to the rest of the cluster only when a system is opened.
+/// The driver of `kind: lumeofs`.
 public final class ClusterDriver implements StorageDriver {
   private static final String CREDENTIALS = "credentials";
 

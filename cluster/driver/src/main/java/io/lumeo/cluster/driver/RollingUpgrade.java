@@ -166,7 +166,6 @@ public final class RollingUpgrade {
             "%s has come back with %s; install %s on its machine"
                 .formatted(node, now.software(), Software.CURRENT));
       }
-      // Version 1.0 does not tell a new process from the old one.
       return unless(!now.equals(before), "%s still runs the program that it ran before", node);
     });
   }

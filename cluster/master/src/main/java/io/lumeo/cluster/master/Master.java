@@ -41,8 +41,12 @@ public final class Master implements Service {
   /// How a master is set up.
   ///
   /// @param oldestMaster the lowest version among the masters, beyond which the log must not go
+  /// @param requiredVersion the first version whose masters can read a command
   public record Settings(
-      String clusterUuid, Timings timings, Supplier<ProtocolVersion> oldestMaster) {}
+      String clusterUuid,
+      Timings timings,
+      Supplier<ProtocolVersion> oldestMaster,
+      Function<Command, ProtocolVersion> requiredVersion) {}
 
   /// Figures to watch.
   ///

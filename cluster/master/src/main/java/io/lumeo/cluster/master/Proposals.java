@@ -5,14 +5,12 @@ import io.lumeo.cluster.metadata.CommandCodec;
 import io.lumeo.cluster.metadata.Outcome;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /// Group commit: commands that are proposed at about the same time share one entry of the log.
 final class Proposals {
@@ -25,18 +23,18 @@ final class Proposals {
   private record Proposal(Command command, int bytes, CompletableFuture<Outcome.Applied> result) {}
 
   private final Term term;
-  private final Supplier<ProtocolVersion> oldestMaster;
+  private final Master.Settings settings;
   private final ArrayDeque<Proposal> queue = new ArrayDeque<>();
   private int inFlight;
 
-  Proposals(Term term, Supplier<ProtocolVersion> oldestMaster) {
+  Proposals(Term term, Master.Settings settings) {
     this.term = term;
-    this.oldestMaster = oldestMaster;
+    this.settings = settings;
   }
 
   CompletableFuture<Outcome.Applied> add(Command command) {
-    var oldest = oldestMaster.get();
-    if (oldest.isBefore(ProtocolVersion.CURRENT) && oldest.isBefore(CommandCodec.since(command))) {
+    var oldest = settings.oldestMaster().get();
+    if (oldest.isBefore(settings.requiredVersion().apply(command))) {
       return ClusterException.failure(
           Code.REFUSED,
           "a master still runs protocol %s, and could not follow this change; finish 'lumeo cluster upgrade'"

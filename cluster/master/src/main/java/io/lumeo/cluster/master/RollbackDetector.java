@@ -131,7 +131,7 @@ final class RollbackDetector {
     term.background(Futures.andFinally(stored, () -> marking.remove(node)));
   }
 
-  /// The marker stays as it is while a master runs protocol 1.0, or no property can be added.
+  /// The marker stays as it is while no property can be added.
   private CompletableFuture<Done> advance(String node) {
     return Futures.recover(
         term.commit(markers.advance(node, term.loop().now()))
@@ -139,10 +139,7 @@ final class RollbackDetector {
               ownDecisions++;
               return done;
             }),
-        failure ->
-            failure.code() == Code.REFUSED || failure.code() == Code.NO_SPACE
-                ? Futures.done()
-                : failedFuture(failure));
+        failure -> failure.code() == Code.NO_SPACE ? Futures.done() : failedFuture(failure));
   }
 
   /// Rises with every decision except the markers, so that an idle cluster commits nothing.
@@ -150,17 +147,14 @@ final class RollbackDetector {
     return state.lastDecision() - ownDecisions;
   }
 
-  /// A datanode of an earlier build does not know the request, and has no marker.
   private CompletableFuture<Done> exchange(DatanodeStatus datanode, long marker) {
     var node = datanode.node();
     var request = new DatanodeRequest.CheckHistory(node, marker);
-    return Futures.recover(
-        term.call(datanode.address(), request, term.timings().replica())
-            .thenCompose(seen ->
-                seen.marker() > markers.expected(node) || seen.decision() > state.lastDecision()
-                    ? recordRollback(node)
-                    : Futures.done()),
-        failure -> failure.code() == Code.INVALID ? Futures.done() : failedFuture(failure));
+    return term.call(datanode.address(), request, term.timings().replica())
+        .thenCompose(seen ->
+            seen.marker() > markers.expected(node) || seen.decision() > state.lastDecision()
+                ? recordRollback(node)
+                : Futures.done());
   }
 
   /// A deposed leader sees later markers too, but cannot commit.

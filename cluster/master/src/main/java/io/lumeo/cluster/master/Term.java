@@ -57,7 +57,7 @@ final class Term {
     this.state = state;
     this.timings = settings.timings();
     this.tenure = tenure;
-    this.proposals = new Proposals(this, settings.oldestMaster());
+    this.proposals = new Proposals(this, settings);
     this.confirmations = new Confirmations(this);
   }
 

@@ -4,6 +4,7 @@ import static io.lumeo.testing.ScriptedNetwork.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.CommandCodec;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -55,7 +56,9 @@ final class MasterFixture {
     var raft = log.start(member, loop, machine);
     passMillis(200);
     long tenure = (Long) await(raft.propose(MasterStateMachine.emptyEntry()));
-    var settings = new Master.Settings("cluster", Timings.STANDARD, () -> ProtocolVersion.CURRENT);
+    var settings =
+        new Master.Settings(
+            "cluster", Timings.STANDARD, () -> ProtocolVersion.CURRENT, CommandCodec::since);
     term =
         new Term(
             loop,

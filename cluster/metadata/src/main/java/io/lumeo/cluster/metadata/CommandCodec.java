@@ -4,7 +4,6 @@ import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ProtocolVersion;
-import io.lumeo.cluster.protocol.VolumeChange;
 
 /// Commands as entries of the log: a number for the kind, then the components in their order. The
 /// log outlives a release, so a number keeps its meaning and its components. Thread-safe.
@@ -12,11 +11,6 @@ public final class CommandCodec {
   /// A command with so many reports or extents stays below
   /// [io.lumeo.cluster.protocol.ReplicatedLog#MAX_COMMAND_BYTES].
   public static final int MAX_LIST = 1000;
-
-  /// The highest numbers that version 1.0 has for a command and for a change of volumes.
-  private static final int LAST_COMMAND_OF_FIRST = 22;
-
-  private static final int LAST_CHANGE_OF_FIRST = 9;
 
   private CommandCodec() {}
 
@@ -41,24 +35,10 @@ public final class CommandCodec {
     }
   }
 
-  /// The first version whose masters can read the command.
+  /// The first version whose masters can read the command. No command has been added since the
+  /// first version; `LogFormatTest` fails if a later one is not distinguished here.
   public static ProtocolVersion since(Command command) {
-    return isOfFirst(command) ? ProtocolVersion.FIRST : new ProtocolVersion(1, 1);
-  }
-
-  private static boolean isOfFirst(Command command) {
-    if (command instanceof Command.Batch batch) {
-      return batch.commands().stream().allMatch(CommandCodec::isOfFirst);
-    }
-    return new Decoder(encode(command)).integer() <= LAST_COMMAND_OF_FIRST
-        && (!(command instanceof Command.ChangeVolumes volumes) || isOfFirst(volumes.change()));
-  }
-
-  private static boolean isOfFirst(VolumeChange change) {
-    return change instanceof VolumeChange.Batch batch
-        ? batch.changes().stream().allMatch(CommandCodec::isOfFirst)
-        : new Decoder(ProtocolCodec.write(new Encoder(), change).take()).integer()
-            <= LAST_CHANGE_OF_FIRST;
+    return ProtocolVersion.FIRST;
   }
 
   private static void write(Encoder out, Command command) {

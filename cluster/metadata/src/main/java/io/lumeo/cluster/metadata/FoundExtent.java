@@ -12,7 +12,7 @@ import java.util.TreeMap;
 record FoundExtent(
     long pid, long generation, ReplicaLabel label, int mappedBlocks, List<String> nodes) {
 
-  /// One that has no label, as from an earlier release, counts as a volume of its own.
+  /// One that has no label counts as a volume of its own.
   static FoundExtent of(long pid, Census.Newest newest, Geometry geometry) {
     var label = newest.label();
     return new FoundExtent(

@@ -6,7 +6,7 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /// The masters' record of the history marker of each datanode, and of a detected rollback. Both are
-/// properties, which masters of an earlier build replicate without knowing them.
+/// properties.
 public record HistoryMarkers(ClusterState state) {
   /// The key of the property that names the datanode which proved a rollback.
   public static final String WITNESS = "master-history/witness";

@@ -25,9 +25,6 @@ final class StateImage {
   private static final String MAGIC = "lumeofs-state";
   private static final int FORMAT = 2;
 
-  /// That of version 1.0, without enrolled peers and files.
-  private static final int FIRST_FORMAT = 1;
-
   private StateImage() {}
 
   static void write(Tables tables, OutputStream stream) throws IOException {
@@ -164,33 +161,26 @@ final class StateImage {
 
     Tables run() throws IOException {
       in.resume(frames.read(stream));
-      int format = head();
+      head();
       rows(this::node);
       rows(this::extent);
       rows(this::volume);
       rows(this::lease);
       rows(this::token);
-      if (format != FIRST_FORMAT) {
-        rows(this::enrolled);
-      }
+      rows(this::enrolled);
       rows(() -> tables.recentChanges.put(in.text(), in.number()));
       rows(() -> tables.staleLineages.add(lineage()));
-      if (!in.isAtEnd()) { // or an earlier release has saved it
-        BackupCodec.read(in, tables);
-      }
+      BackupCodec.read(in, tables);
       tables.extents.all().forEach(extent -> tables.ledger.count(extent, 1));
-      if (format != FIRST_FORMAT) {
-        FileImage.read(tables.files, stream);
-      }
+      FileImage.read(tables.files, stream);
       tables.ledger.stripes.settle();
       return tables;
     }
 
-    /// Gives the format.
-    private int head() throws ClusterException {
+    private void head() throws ClusterException {
       Decoder.require(in.text().equals(MAGIC), "is something else");
       int format = in.integer();
-      if (format != FORMAT && format != FIRST_FORMAT) {
+      if (format != FORMAT) {
         throw new ClusterException(
             Code.INVALID,
             "the saved state of a master has format %d, and this release reads %d; upgrade Lumeo"
@@ -210,7 +200,6 @@ final class StateImage {
       tables.volumeChanges = in.number();
       tables.scanCursor = in.number();
       tables.scanUnfinished = in.flag();
-      return format;
     }
 
     private void rows(Runnable read) throws IOException {

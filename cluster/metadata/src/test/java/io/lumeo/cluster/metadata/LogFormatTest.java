@@ -104,7 +104,7 @@ class LogFormatTest {
 
   /// All of this major version: after a stop, a master reads what any of them has left.
   private static List<ProtocolVersion> versions() {
-    return IntStream.rangeClosed(0, CURRENT.minor())
+    return IntStream.rangeClosed(ProtocolVersion.FIRST.minor(), CURRENT.minor())
         .mapToObj(minor -> new ProtocolVersion(CURRENT.major(), minor))
         .toList();
   }

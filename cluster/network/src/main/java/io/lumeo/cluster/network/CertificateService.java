@@ -61,9 +61,7 @@ public final class CertificateService implements Service {
       return switch (asked) {
         case JoinRequest.Join join -> join(join);
         case JoinRequest.Reissue reissue ->
-            issue(
-                new Enrolled(from, reissue.revocationsOrZero()),
-                Pem.publicKey(reissue.publicKey()));
+            issue(new Enrolled(from, reissue.revocations()), Pem.publicKey(reissue.publicKey()));
       };
     } catch (GeneralSecurityException _) {
       return ClusterException.failure(

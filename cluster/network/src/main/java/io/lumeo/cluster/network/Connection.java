@@ -26,10 +26,7 @@ final class Connection {
   static final int MAX_FRAME_BYTES = 64 << 20;
 
   /// The name for ALPN. The versions follow in a [Greeting].
-  private static final String PROTOCOL = "lumeofs";
-
-  /// The name by which version 1.0 knows it, which does not greet.
-  static final String FIRST_PROTOCOL = "lumeofs/1";
+  static final String PROTOCOL = "lumeofs";
 
   /// What a server also offers, for its REST API.
   private static final String HTTP = "http/1.1";
@@ -58,17 +55,14 @@ final class Connection {
     parameters.setProtocols(new String[] {"TLSv1.3"});
     parameters.setCipherSuites(new String[] {"TLS_AES_128_GCM_SHA256"});
     parameters.setApplicationProtocols(
-        tls.getUseClientMode()
-            ? new String[] {PROTOCOL, FIRST_PROTOCOL}
-            : new String[] {PROTOCOL, FIRST_PROTOCOL, HTTP});
+        tls.getUseClientMode() ? new String[] {PROTOCOL} : new String[] {PROTOCOL, HTTP});
     // Not needed: a node that joins has no certificate yet.
     parameters.setWantClientAuth(true);
     tls.setSSLParameters(parameters);
     socket.setTcpNoDelay(true);
     socket.setSoTimeout(HANDSHAKE_MILLIS);
     tls.startHandshake();
-    boolean greets = PROTOCOL.equals(tls.getApplicationProtocol());
-    this.http = !greets && !FIRST_PROTOCOL.equals(tls.getApplicationProtocol());
+    this.http = !PROTOCOL.equals(tls.getApplicationProtocol());
     if (http && tls.getUseClientMode()) {
       throw new ProtocolException("it does not speak " + PROTOCOL);
     }
@@ -77,7 +71,7 @@ final class Connection {
     this.subject = chain.isEmpty() ? new Subject(stranger(socket), "", 0) : subject(chain);
     this.input = new DataInputStream(tls.getInputStream());
     this.output = new BufferedOutputStream(tls.getOutputStream(), TLS_RECORD_BYTES);
-    this.greeting = greets ? exchange(own) : Greeting.OF_FIRST_VERSION;
+    this.greeting = http ? own : exchange(own); // an HTTP client sends none
     var protocol = greeting.software().protocol();
     this.conflict = protocol.conflictWith(own.software().protocol());
     this.dialect = conflict.isPresent() ? Dialect.OWN : Dialect.of(protocol);

@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /// The fields of messages that a peer knows. A receiver refuses an unknown field, so the newer of
-/// two leaves out what the recording of the older version, `wire-1.0.txt`, does not have.
+/// two leaves out what the recording of the older version, `wire-VERSION.txt`, does not have.
 ///
 /// Immutable.
 final class Dialect {
@@ -83,19 +83,24 @@ final class Dialect {
 
   private static Dialect read(ProtocolVersion version) {
     var file = "wire-%s.txt".formatted(version);
-    var known = new HashMap<String, Set<String>>();
     try (var text = Objects.requireNonNull(Dialect.class.getResourceAsStream(file), file)) {
-      for (var line : new String(text.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
-        var words = line.split(" ", -1);
-        if (words[0].equals("record") || words[0].equals("field")) {
-          var names = known.computeIfAbsent(words[1], _ -> new HashSet<>());
-          if (words[0].equals("field")) {
-            names.add(words[2]);
-          }
-        }
-      }
+      return parse(new String(text.readAllBytes(), StandardCharsets.UTF_8).lines().toList());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /// The dialect that the lines of a recording describe.
+  static Dialect parse(Collection<String> recording) {
+    var known = new HashMap<String, Set<String>>();
+    for (var line : recording) {
+      var words = line.split(" ", -1);
+      if (words[0].equals("record") || words[0].equals("field")) {
+        var names = known.computeIfAbsent(words[1], _ -> new HashSet<>());
+        if (words[0].equals("field")) {
+          names.add(words[2]);
+        }
+      }
     }
     return new Dialect(known);
   }

@@ -11,13 +11,9 @@ import java.util.regex.Pattern;
 /// What each end of a connection says first. All versions must read it, so it is a line of text,
 /// `1.1 0.1.0 4711`, to which later ones may add words.
 ///
-/// @param incarnation new each time a node starts to listen; 0 if it does not tell
+/// @param incarnation new each time a node starts to listen; 0 from the calling end
 public record Greeting(Software software, long incarnation) {
   static final int MAX_BYTES = 512;
-
-  /// Stands for a peer that does not greet.
-  static final Greeting OF_FIRST_VERSION =
-      new Greeting(new Software(null, ProtocolVersion.FIRST), 0);
 
   /// That of the calling end.
   static final Greeting OF_CALLER = new Greeting(Software.CURRENT, 0);

@@ -107,7 +107,7 @@ final class Responder {
     // Or a renewal at a master that has not heard of a revocation would undo it.
     boolean claimsAnother =
         request instanceof JoinRequest.Reissue reissue
-            && reissue.revocationsOrZero() != connection.subject().revocations();
+            && reissue.revocations() != connection.subject().revocations();
     if (claimsAnother || !Roles.maySend(peer, request)) {
       throw new ClusterException(
           ClusterException.Code.DENIED,

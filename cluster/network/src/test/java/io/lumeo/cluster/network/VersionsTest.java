@@ -89,8 +89,11 @@ class VersionsTest {
   }
 
   @Test
-  void aCallerOfTheFirstVersionGetsOnlyTheFieldsThatItKnows() throws IOException, InvalidJson {
-    var reply = askAsFirstVersion(serve(new Software("9.9", new ProtocolVersion(1, 1))));
+  void anOlderCallerGetsOnlyTheFieldsThatItKnows() throws IOException, InvalidJson {
+    var recording = WireFormat.facts();
+    recording.removeIf(fact -> fact.startsWith("field ClusterStatus.ClusterStatus versions "));
+
+    var reply = Codec.reply(1, ANSWER, Dialect.parse(recording));
 
     assertThat(ANSWER.versions()).isNotEmpty();
     assertThat(((Map<?, ?>) Json.read(reply.body())).get("versions")).isNull();
@@ -99,12 +102,20 @@ class VersionsTest {
   }
 
   @Test
-  void aCallerOfTheFirstVersionIsToldWhyALaterOneRefusesIt() throws IOException {
-    var reply = askAsFirstVersion(serve(new Software("9.9", new ProtocolVersion(1, 2))));
+  void aCallerIsToldWhyAMuchLaterVersionRefusesIt() throws IOException {
+    var reply = askAsFirstVersion(serve(new Software("9.9", new ProtocolVersion(1, 3))));
 
     assertThatThrownBy(() -> Codec.reply(reply, STATUS))
         .hasMessage(
-            "alice is refused, as it runs protocol 1.0: protocol 1.0 and 1.2 do not run together; upgrade to 1.1 first, or stop all nodes and start them with 1.2");
+            "alice is refused, as it runs 1.0 (protocol 1.1): protocol 1.1 and 1.3 do not run together; upgrade to 1.2 first, or stop all nodes and start them with 1.3");
+    assertThat(carriedOut).isEmpty();
+  }
+
+  @Test
+  void aVersionBeforeTheFirstIsRefused() throws IOException {
+    var address = Nodes.address(serve(new Software("0.0", new ProtocolVersion(1, 0))));
+    assertThat(failureOf(nodes.network(admin).call(address, STATUS, HANG)))
+        .hasMessageContaining("do not run together");
     assertThat(carriedOut).isEmpty();
   }
 
@@ -133,8 +144,10 @@ class VersionsTest {
     try (var socket =
         (SSLSocket) tls.createSocket(InetAddress.getLoopbackAddress(), server.port())) {
       var parameters = socket.getSSLParameters();
-      parameters.setApplicationProtocols(new String[] {Connection.FIRST_PROTOCOL});
+      parameters.setApplicationProtocols(new String[] {Connection.PROTOCOL});
       socket.setSSLParameters(parameters);
+      frame("1.1 1.0 0").write(socket.getOutputStream());
+      Frame.read(new DataInputStream(socket.getInputStream()), Greeting.MAX_BYTES);
       Codec.request(1, STATUS).write(socket.getOutputStream());
       return Frame.read(new DataInputStream(socket.getInputStream()), Connection.MAX_FRAME_BYTES);
     }

@@ -8,19 +8,24 @@ import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.TreeSet;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/// Holds the messages to what was recorded of this version and the one before.
+/// Holds the messages to what was recorded of each version.
 class WireFormatTest {
-  private static final ProtocolVersion PREVIOUS =
-      new ProtocolVersion(CURRENT.major(), CURRENT.minor() - 1);
 
-  @Test
-  void theMessagesAreThoseThatWereRecordedForThisVersion() throws IOException {
+  @BeforeAll
+  static void recordIfAsked() throws IOException {
     if (Boolean.getBoolean("rewrite")) {
       Files.write(recording(CURRENT), WireFormat.facts());
     }
+  }
+
+  @Test
+  void theMessagesAreThoseThatWereRecordedForThisVersion() throws IOException {
     var differences = WireFormat.facts();
     for (var fact : Files.readAllLines(recording(CURRENT))) {
       if (!differences.remove(fact)) {
@@ -35,23 +40,37 @@ class WireFormatTest {
   }
 
   @Test
-  void nothingOfTheVersionBeforeIsChangedOrGone() throws IOException {
-    var gone = new TreeSet<>(Files.readAllLines(recording(PREVIOUS)));
-    assertThat(gone).hasSizeGreaterThan(300);
-    gone.removeAll(WireFormat.facts());
-    assertThat(gone).as("what nodes of %s rely on", PREVIOUS).isEmpty();
+  void theMessagesAreCompatibleWithEveryRecordedVersion() throws IOException {
+    for (int minor = ProtocolVersion.FIRST.minor(); minor <= CURRENT.minor(); minor++) {
+      var version = new ProtocolVersion(CURRENT.major(), minor);
+      var recorded = Files.readAllLines(recording(version));
+      assertThat(recorded).hasSizeGreaterThan(300);
+      assertThat(incompatibilities(recorded, WireFormat.facts())).as("with %s", version).isEmpty();
+    }
   }
 
   @Test
-  void noFieldIsRequiredThatTheVersionBeforeDoesNotSend() throws IOException {
-    var before = new TreeSet<>(Files.readAllLines(recording(PREVIOUS)));
-    var added = WireFormat.facts();
-    added.removeAll(before);
-    assertThat(added)
-        .filteredOn(fact ->
-            fact.endsWith(" required") && before.contains("record " + fact.split(" ", -1)[1]))
-        .as("make these @Nullable")
-        .isEmpty();
+  void aNextVersionMayNeitherRemoveAFieldNorAddARequiredOne() {
+    var before = List.of("record A", "field A removed int required");
+    var next =
+        List.of(
+            "record A",
+            "field A added int required",
+            "field A note String nullable",
+            "record B",
+            "field B id int required");
+
+    assertThat(incompatibilities(before, next))
+        .containsExactly("field A removed int required", "field A added int required");
+  }
+
+  private static List<String> incompatibilities(List<String> before, Collection<String> after) {
+    var removed = before.stream().filter(fact -> !after.contains(fact));
+    var newlyRequired =
+        after.stream()
+            .filter(fact -> fact.endsWith(" required") && !before.contains(fact))
+            .filter(fact -> before.contains("record " + fact.split(" ", -1)[1]));
+    return Stream.concat(removed, newlyRequired).toList();
   }
 
   private static Path recording(ProtocolVersion version) {

@@ -12,6 +12,7 @@ import io.lumeo.cluster.api.Route;
 import io.lumeo.cluster.api.RuleRoutes;
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.metadata.CommandCodec;
 import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.network.CertificateService;
 import io.lumeo.cluster.network.CertificateUpkeep;
@@ -69,7 +70,10 @@ final class MasterWiring implements NodeReport {
     var versions = new PeerVersions(loop, network, log, node.onFatal());
     var own =
         new Master.Settings(
-            credentials.clusterUuid(), configuration.timings(), versions::ofOldestMaster);
+            credentials.clusterUuid(),
+            configuration.timings(),
+            versions::ofOldestMaster,
+            CommandCodec::since);
     // On the loop, where entries are being applied already.
     var master =
         CompletableFuture.supplyAsync(() -> new Master(loop, network, log, raft.state(), own), loop)

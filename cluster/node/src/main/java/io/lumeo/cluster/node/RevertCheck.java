@@ -35,9 +35,6 @@ import org.jspecify.annotations.Nullable;
 final class RevertCheck implements Service {
   private static final System.Logger LOG = System.getLogger(RevertCheck.class.getName());
 
-  /// Masters of an earlier release refuse to keep counters, until they are upgraded.
-  private static final Duration AFTER_REFUSAL = Duration.ofMinutes(1);
-
   /// Longer than an election, and than a busy leader takes.
   private static final Duration OVERDUE = Duration.ofSeconds(30);
 
@@ -136,13 +133,9 @@ final class RevertCheck implements Service {
   }
 
   private void unanswered(ClusterException why) {
-    if (why.code() == Code.DENIED || why.code() == Code.INVALID) {
-      LOG.log(Level.INFO, "these masters cannot tell if {0} was put back to an earlier time", node);
-      serveAndCheckAfter(AFTER_REFUSAL);
-    } else {
-      failed(why);
-      loop.schedule(open ? CountedStore.INTERVAL : timings.heartbeat().dividedBy(4), this::check);
-    }
+
+    failed(why);
+    loop.schedule(open ? CountedStore.INTERVAL : timings.heartbeat().dividedBy(4), this::check);
   }
 
   private void failed(ClusterException why) {
@@ -196,19 +189,16 @@ final class RevertCheck implements Service {
         counts.equals(known)
             ? completedFuture(Done.DONE)
             : ask(new FileRequest.Change(loop.random().nextLong(1, Long.MAX_VALUE), change));
-    loop.when(
-        told,
-        _ -> serveAndCheckAfter(CountedStore.INTERVAL),
-        _ -> serveAndCheckAfter(CountedStore.INTERVAL));
+    loop.when(told, _ -> serveAndCheckAgain(), _ -> serveAndCheckAgain());
   }
 
-  private void serveAndCheckAfter(Duration pause) {
+  private void serveAndCheckAgain() {
     open = true;
     lastFailure = null;
     var turns = List.copyOf(waiting);
     waiting.clear();
     turns.forEach(turn -> turn.complete(Done.DONE));
-    loop.schedule(pause, this::check);
+    loop.schedule(CountedStore.INTERVAL, this::check);
   }
 
   private <R extends Record> CompletableFuture<R> ask(FileRequest<R> request) {

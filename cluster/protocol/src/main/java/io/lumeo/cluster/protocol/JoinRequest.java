@@ -9,12 +9,8 @@ public sealed interface JoinRequest extends Request<JoinRequest.Issued> {
 
   /// Asks for a new certificate for the sender.
   ///
-  /// @param revocations what its present certificate bears; see [Enrolled]. Null from version 1.0
-  record Reissue(String publicKey, @Nullable Integer revocations) implements JoinRequest {
-    public int revocationsOrZero() {
-      return revocations == null ? 0 : revocations;
-    }
-  }
+  /// @param revocations what its present certificate bears; see [Enrolled]
+  record Reissue(String publicKey, int revocations) implements JoinRequest {}
 
   /// A new certificate.
   ///

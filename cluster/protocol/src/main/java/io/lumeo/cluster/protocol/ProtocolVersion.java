@@ -6,8 +6,8 @@ import java.util.Optional;
 /// The version of the messages between nodes and of the masters' log. Neighbouring minor versions
 /// run mixed; `docs/design/cluster-versions.md` says what may change between them.
 public record ProtocolVersion(int major, int minor) implements Comparable<ProtocolVersion> {
-  /// That of the builds which did not tell theirs.
-  public static final ProtocolVersion FIRST = new ProtocolVersion(1, 0);
+  /// The oldest version whose messages and log entries this build can read.
+  public static final ProtocolVersion FIRST = new ProtocolVersion(1, 1);
 
   /// That of this build.
   public static final ProtocolVersion CURRENT = new ProtocolVersion(1, 1);
@@ -19,7 +19,7 @@ public record ProtocolVersion(int major, int minor) implements Comparable<Protoc
   public Optional<String> conflictWith(ProtocolVersion other) {
     var older = isBefore(other) ? this : other;
     var newer = isBefore(other) ? other : this;
-    if (major != other.major) {
+    if (major != other.major || older.isBefore(FIRST)) {
       return Optional.of(
           "protocol %s and %s do not run together, and their data differs; migrate the volumes to a cluster of %s"
               .formatted(older, newer, newer));

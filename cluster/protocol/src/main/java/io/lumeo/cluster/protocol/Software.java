@@ -4,21 +4,18 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /// Which Lumeo a node runs.
 ///
-/// @param release such as `0.1.0`; null with [ProtocolVersion#FIRST], which did not tell it
-public record Software(@Nullable String release, ProtocolVersion protocol) {
+/// @param release such as `0.1.0`
+public record Software(String release, ProtocolVersion protocol) {
   /// This build.
   public static final Software CURRENT = new Software(readRelease(), ProtocolVersion.CURRENT);
 
   /// `0.1.0 (protocol 1.1)`
   @Override
   public String toString() {
-    return release == null
-        ? "protocol " + protocol
-        : "%s (protocol %s)".formatted(release, protocol);
+    return "%s (protocol %s)".formatted(release, protocol);
   }
 
   private static String readRelease() {

@@ -51,15 +51,11 @@ public final class ChangeRecorder {
             verb TEXT NOT NULL,
             targets TEXT NOT NULL
           );
-          """,
-          """
           CREATE TABLE ledger_holder (
             plan TEXT PRIMARY KEY,
             process INTEGER NOT NULL,
             started INTEGER NOT NULL
           ) WITHOUT ROWID;
-          """,
-          """
           CREATE TABLE ledger_end (
             plan TEXT PRIMARY KEY,
             sequence INTEGER NOT NULL

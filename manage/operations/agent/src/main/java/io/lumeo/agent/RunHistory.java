@@ -40,16 +40,12 @@ public final class RunHistory {
             PRIMARY KEY (task, host, scheduled)
           ) WITHOUT ROWID;
           CREATE INDEX run_open ON run (host) WHERE ended IS NULL;
-          """,
-          """
           CREATE TABLE run_selection (
             task TEXT NOT NULL,
             host TEXT NOT NULL,
             volumes INTEGER NOT NULL,
             PRIMARY KEY (task, host)
           ) WITHOUT ROWID;
-          """,
-          """
           CREATE TABLE run_count (
             task TEXT NOT NULL,
             host TEXT NOT NULL,
@@ -57,9 +53,6 @@ public final class RunHistory {
             runs INTEGER NOT NULL,
             PRIMARY KEY (task, host, result)
           ) WITHOUT ROWID;
-          INSERT INTO run_count
-            SELECT task, host, result, count(*) FROM run
-            WHERE result IS NOT NULL GROUP BY task, host, result;
           """);
 
   private final Database database;

@@ -47,14 +47,8 @@ public final class AlertStore {
             made INTEGER NOT NULL,
             due INTEGER NOT NULL,
             UNIQUE (receiver, message));
-          """,
-          """
           CREATE TABLE alert_channel_failing (
             receiver TEXT PRIMARY KEY);
-          """,
-          """
-          UPDATE alert SET body = '{"term":"",' || substr(body, 2);
-          UPDATE alert_outbox SET body = replace(body, '"alert":{', '"alert":{"term":"",');
           """);
 
   private final Database database;
@@ -270,7 +264,7 @@ public final class AlertStore {
     try {
       var texts = (List<?>) Json.read("the row", json.getBytes(StandardCharsets.UTF_8));
       return Objects.requireNonNull(texts).stream()
-          .map(text -> LabelMatcher.stored((String) text))
+          .map(text -> LabelMatcher.parse((String) text))
           .toList();
     } catch (InvalidJson e) {
       throw new IllegalStateException("the state file holds a silence that cannot be read", e);

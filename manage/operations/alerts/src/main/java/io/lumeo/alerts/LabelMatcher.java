@@ -19,17 +19,6 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
   ///
   /// @throws IllegalArgumentException if it is not one, saying why
   public static LabelMatcher parse(String text) {
-    var matcher = stored(text);
-    if (matcher.expression && BoundedRegex.of(matcher.value).isEmpty()) {
-      throw new IllegalArgumentException(
-          "'%s' is not a matcher: use only characters, classes, anchors, groups, | and repetitions up to 999"
-              .formatted(text));
-    }
-    return matcher;
-  }
-
-  /// The same for a stored matcher; an older version may have accepted any expression.
-  static LabelMatcher stored(String text) {
     var form = FORM.matcher(text);
     if (!form.matches()) {
       throw new IllegalArgumentException(
@@ -46,6 +35,11 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
     } catch (PatternSyntaxException e) {
       throw new IllegalArgumentException(
           "'%s' is not a matcher: %s".formatted(text, e.getDescription()), e);
+    }
+    if (matcher.expression && BoundedRegex.of(matcher.value).isEmpty()) {
+      throw new IllegalArgumentException(
+          "'%s' is not a matcher: use only characters, classes, anchors, groups, | and repetitions up to 999"
+              .formatted(text));
     }
     return matcher;
   }

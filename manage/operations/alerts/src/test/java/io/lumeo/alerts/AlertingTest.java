@@ -451,23 +451,4 @@ class AlertingTest {
                 .contains(now.plusSeconds(seconds)));
     assertThat(new Delivery("c", "m", 12, now, Delivery.Result.GIVEN_UP, "").retryAt()).isEmpty();
   }
-
-  @Test
-  void whatWasStoredBeforeAlertsHadTermsIsKept() throws IOException {
-    look(List.of(up("db1"), snapshot(0.95)));
-    database.write(handle -> {
-      for (var table : List.of("alert", "alert_outbox")) {
-        assertThat(
-                handle.execute(
-                    "UPDATE " + table + " SET body = replace(body, ?, '') WHERE body LIKE '%term%'",
-                    "\"term\":\"\","))
-            .isOne();
-      }
-      return handle.execute("UPDATE component_version SET version = 2 WHERE component = 'alerts'");
-    });
-    restart();
-    alerting.deliver();
-    assertThat(alerting.alerts()).hasSize(1);
-    assertThat(mail.messages).hasSize(1);
-  }
 }

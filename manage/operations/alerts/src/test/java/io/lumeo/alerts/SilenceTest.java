@@ -111,7 +111,7 @@ class SilenceTest {
   @ParameterizedTest
   @ValueSource(strings = {"(|)", "(a?|b?)", "(a*|)?", "(((){999}){999}){999}", "^?"})
   void backtrackingThatReadsNothingIsGivenUpToo(String part) {
-    var matcher = LabelMatcher.stored("absent!~" + part.repeat(60) + "x");
+    var matcher = new LabelMatcher("absent", false, true, part.repeat(60) + "x");
     assertThat(matcher.matches(Map.of())).isFalse();
   }
 

@@ -30,18 +30,13 @@ public final class AuditIndex {
             line TEXT NOT NULL
           );
           CREATE INDEX audit_record_time ON audit_record (time_millis);
+          CREATE INDEX audit_record_verb ON audit_record (verb);
           CREATE TABLE audit_target (
             target TEXT NOT NULL,
             sequence INTEGER NOT NULL REFERENCES audit_record (sequence),
             PRIMARY KEY (target, sequence)
           ) WITHOUT ROWID;
           """);
-
-  /// A component of its own, so that an older program does not refuse the state for an index.
-  private static final String VERBS = "audit-verbs";
-
-  private static final List<String> VERB_SCRIPTS =
-      List.of("CREATE INDEX audit_record_verb ON audit_record (verb)");
 
   private static final String HAS_TARGET =
       "sequence IN (SELECT sequence FROM audit_target WHERE target = ?)";
@@ -63,7 +58,6 @@ public final class AuditIndex {
   /// @throws StateException if a newer program wrote it
   static AuditIndex open(Database database) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
-    database.migrate(VERBS, VERB_SCRIPTS);
     return new AuditIndex(database);
   }
 

@@ -30,8 +30,6 @@ public final class ConfigurationHistory {
             text TEXT NOT NULL,
             PRIMARY KEY (version, position)
           );
-          """,
-          """
           CREATE TABLE configuration_change (
             hash TEXT PRIMARY KEY,
             author TEXT NOT NULL,

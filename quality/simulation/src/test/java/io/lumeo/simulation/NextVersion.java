@@ -1,0 +1,33 @@
+package io.lumeo.simulation;
+
+import static io.lumeo.cluster.protocol.ProtocolVersion.CURRENT;
+
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.CommandCodec;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.ProtocolVersion;
+
+/// A protocol version that only tests declare, so that there is one to upgrade to. It pretends to
+/// introduce files and the datanodes' statistics.
+final class NextVersion {
+  static final ProtocolVersion NUMBER = new ProtocolVersion(CURRENT.major(), CURRENT.minor() + 1);
+
+  private NextVersion() {}
+
+  /// Replaces [CommandCodec#since].
+  static ProtocolVersion requiredBy(Command command) {
+    return introduces(command) ? NUMBER : CommandCodec.since(command);
+  }
+
+  /// Whether the record or field in this line of a [Recording] counts as new.
+  static boolean introduces(String line) {
+    return line.matches("(record|field) FileRequest\\..*|field \\S+ vitals .*");
+  }
+
+  private static boolean introduces(Command command) {
+    return command instanceof Command.Batch batch
+        ? batch.commands().stream().anyMatch(NextVersion::introduces)
+        : command instanceof Command.ChangeFiles files
+            && !(files.change() instanceof FileChange.SetProperty);
+  }
+}
