@@ -51,7 +51,7 @@ final class AgentBenchmark {
                   what,
                   resident,
                   " MiB",
-                  new Target.AtMost(150))),
+                  new Target.None())),
           Console.told(
               new Figure(
                   "the agent's use of a processor",

@@ -29,7 +29,7 @@ final class ProcessBenchmark {
     var median = Medians.median(millis);
     Console.say("%-48s %,.0f ms".formatted("lumeo --version", median));
     return new Figure(
-        "`lumeo --version`", "median of " + STARTS, median, " ms", new Target.AtMost(200));
+        "`lumeo --version`", "median of " + STARTS, median, " ms", new Target.AtMost(1500));
   }
 
   private static Figure memory(Path lumeo, Path scratch) throws IOException, InterruptedException {

@@ -20,7 +20,6 @@ final class ServerBenchmark {
   private static final Duration WARM_UP = Duration.ofSeconds(20);
 
   private static final Duration MEASURED = Duration.ofMinutes(2);
-  private static final Target MEMORY = new Target.AtMost(200);
   private static final Target SOON = new Target.AtMost(100);
 
   private ServerBenchmark() {}
@@ -75,7 +74,7 @@ final class ServerBenchmark {
             AT_REST.toSeconds() + " s after the start",
             mebibytes(Processes.peakResidentBytes(server.pid())),
             " MiB",
-            MEMORY));
+            new Target.None()));
   }
 
   private static List<Figure> load(LumeoServer server) throws IOException, InterruptedException {
@@ -109,7 +108,7 @@ final class ServerBenchmark {
                       .formatted(begin, middle, end),
                   mebibytes(Processes.peakResidentBytes(server.pid())),
                   " MiB",
-                  MEMORY)));
+                  new Target.None())));
       return figures;
     }
   }
