@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -104,10 +105,18 @@ class PackagesIT {
         .contains("Opened AOT cache " + home.resolve("lumeo-own.aot"));
   }
 
-  private static List<String> jars(Path home) throws IOException {
-    try (var files = Files.list(home.resolve("lib"))) {
-      return files.map(Path::toString).sorted().toList();
+  private static List<Path> modularJars(Path home) throws IOException {
+    var modular = new ArrayList<Path>();
+    try (var files = Files.newDirectoryStream(home.resolve("lib"))) {
+      for (var file : files) {
+        try (var jar = new ZipFile(file.toFile())) {
+          if (jar.stream().anyMatch(entry -> entry.getName().endsWith("module-info.class"))) {
+            modular.add(file);
+          }
+        }
+      }
     }
+    return modular;
   }
 
   private static void serves(Tool lumeo, Path directory) {
@@ -133,8 +142,8 @@ class PackagesIT {
                 .expectSuccess()
                 .stdout());
     var needed = new TreeSet<String>();
-    for (var jar : jars(home)) {
-      for (var module : ModuleFinder.of(Path.of(jar)).findAll()) {
+    for (var jar : modularJars(home)) {
+      for (var module : ModuleFinder.of(jar).findAll()) {
         module.descriptor().requires().stream()
             .filter(required -> !required.modifiers().contains(Modifier.STATIC))
             .forEach(required -> needed.addAll(modulesIn(required.name())));
