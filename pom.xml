@@ -121,9 +121,10 @@
     <maven-dependency-plugin.version>3.11.0</maven-dependency-plugin.version>
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
 
-    <analysis.skip>false</analysis.skip>
-    <!-- When static analysis, the coverage rule and the tests of the server run. -->
-    <checks.phase>verify</checks.phase>
+    <!-- For a second run that adds the profile `integration` to a build whose unit tests have passed. -->
+    <skipUnitTests>${skipTests}</skipUnitTests>
+    <skipTests>false</skipTests>
+    <analysis.skip>true</analysis.skip>
     <!-- The share of lines a module's own tests must reach. Modules without one set jacoco.skip: to count lines costs time. -->
     <coverage.minimum>0.00</coverage.minimum>
     <!-- The last name of the module's package. Only its lines are counted: what it uses runs at full speed. -->
@@ -136,6 +137,16 @@
     <second.compiler>-XX:FreqInlineSize=50 -XX:MaxInlineLevel=4 -XX:InlineSmallCode=500 -XX:Tier4InvocationThreshold=30000 -XX:Tier4MinInvocationThreshold=3000 -XX:Tier4CompileThreshold=60000</second.compiler>
     <!-- What makes the temporary folders of a module's tests, if not JUnit: io.lumeo.testing.InMemory where they make much durable. -->
     <tempdir.factory/>
+    <!-- Shared by Surefire and Failsafe. The timeout only ends a hang: no test has a shorter one that a busy machine could exceed. -->
+    <tests.jvm>
+      --enable-native-access=ALL-UNNAMED -XX:+EnableDynamicAgentLoading -XX:+UseSerialGC ${tests.compiler} -ea
+      -Dlumeo.passwordCost=4 "-Dlumeo.root=${maven.multiModuleProjectDirectory}"
+      -Dseed=${seed} -Dseeds=${seeds} -Drewrite=${rewrite} -Dnightly=${nightly}
+      -Djunit.jupiter.tempdir.factory.default=${tempdir.factory}
+      -Djunit.jupiter.extensions.autodetection.enabled=true
+      -Djunit.jupiter.execution.timeout.default=40m
+      -Djunit.jupiter.execution.timeout.threaddump.enabled=true
+    </tests.jvm>
     <!-- -Dseed=N repeats one run of a @SeededTest, -Dseeds=N sets how many are run, -Drewrite rewrites recorded scenarios. -->
     <seed/>
     <seeds/>
@@ -595,29 +606,17 @@
           <configuration>
             <!-- Tests run on the class path: they need no module of their own, and the native fence opens to all. -->
             <useModulePath>false</useModulePath>
-            <argLine>@{argLine} --enable-native-access=ALL-UNNAMED -XX:+EnableDynamicAgentLoading -Xshare:auto -XX:+UseSerialGC ${tests.compiler} -ea</argLine>
-            <trimStackTrace>false</trimStackTrace>
-            <properties>
-              <!-- The timeout only ends a hang: no test has a shorter one that a busy machine could exceed. -->
-              <configurationParameters>
-                junit.jupiter.tempdir.factory.default = ${tempdir.factory}
-                junit.jupiter.extensions.autodetection.enabled = true
-                junit.jupiter.execution.timeout.default = 40 m
-                junit.jupiter.execution.timeout.threaddump.enabled = true
-              </configurationParameters>
-            </properties>
-            <includes>
-              <include>**/*Test.java</include>
-              <include>**/*IT.java</include>
-            </includes>
-            <systemPropertyVariables>
-              <seed>${seed}</seed>
-              <seeds>${seeds}</seeds>
-              <rewrite>${rewrite}</rewrite>
-              <nightly>${nightly}</nightly>
-              <lumeo.passwordCost>4</lumeo.passwordCost>
-              <lumeo.root>${maven.multiModuleProjectDirectory}</lumeo.root>
-            </systemPropertyVariables>
+            <argLine>@{argLine} ${tests.jvm}</argLine>
+            <skipTests>${skipUnitTests}</skipTests>
+          </configuration>
+        </plugin>
+        <plugin>
+          <artifactId>maven-failsafe-plugin</artifactId>
+          <version>${maven-surefire-plugin.version}</version>
+          <configuration>
+            <useModulePath>false</useModulePath>
+            <classesDirectory>${project.build.outputDirectory}</classesDirectory>
+            <argLine>@{argLine} ${tests.jvm}</argLine>
           </configuration>
         </plugin>
         <plugin>
@@ -673,59 +672,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- A build formats, ./dev check only checks: formatting is never a conversation. -->
-            <phase>process-sources</phase>
-            <goals>
-              <goal>apply</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.jacoco</groupId>
-        <artifactId>jacoco-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>agent</id>
-            <goals>
-              <goal>prepare-agent</goal>
-            </goals>
-            <configuration>
-              <includes>
-                <include>io.lumeo.${coverage.package}.*</include>
-                <include>io.lumeo.cluster.${coverage.package}.*</include>
-              </includes>
-            </configuration>
-          </execution>
-          <execution>
-            <id>coverage</id>
-            <phase>${checks.phase}</phase>
-            <goals>
-              <goal>report</goal>
-              <goal>check</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <rule>
-                  <element>BUNDLE</element>
-                  <limits>
-                    <limit>
-                      <counter>LINE</counter>
-                      <value>COVEREDRATIO</value>
-                      <minimum>${coverage.minimum}</minimum>
-                    </limit>
-                  </limits>
-                </rule>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 
@@ -740,8 +686,6 @@
       </activation>
       <properties>
         <maven.test.skip>true</maven.test.skip>
-        <spotless.skip>true</spotless.skip>
-        <jacoco.skip>true</jacoco.skip>
       </properties>
       <build>
         <!-- Its classes are compiled without warnings, so a check must not take them for its own. -->
@@ -758,41 +702,76 @@
         </pluginManagement>
       </build>
     </profile>
-    <!-- A class or two again and again while one works: ./dev test NAME. -->
     <profile>
-      <id>quick</id>
-      <properties>
-        <analysis.skip>true</analysis.skip>
-        <spotless.skip>true</spotless.skip>
-        <jacoco.skip>true</jacoco.skip>
-      </properties>
-    </profile>
-    <!-- Tests what has just been built and changes none of it, so that ./dev check can run several at once. -->
-    <profile>
-      <id>built</id>
-      <properties>
-        <checks.phase>test</checks.phase>
-        <enforcer.skip>true</enforcer.skip>
-        <spotless.skip>true</spotless.skip>
-      </properties>
+      <!-- Records which lines the tests reach. -->
+      <id>coverage</id>
       <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <artifactId>maven-resources-plugin</artifactId>
-              <configuration>
-                <skip>true</skip>
-              </configuration>
-            </plugin>
-            <plugin>
-              <artifactId>maven-compiler-plugin</artifactId>
-              <configuration>
-                <skipMain>true</skipMain>
-                <skip>true</skip>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>agent</id>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <includes>
+                    <include>io.lumeo.${coverage.package}.*</include>
+                    <include>io.lumeo.cluster.${coverage.package}.*</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Runs *IT, which need root or third-party programs, and then checks the recorded coverage. -->
+      <id>integration</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>coverage</id>
+                <goals>
+                  <goal>report</goal>
+                  <goal>check</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <rule>
+                      <element>BUNDLE</element>
+                      <limits>
+                        <limit>
+                          <counter>LINE</counter>
+                          <value>COVEREDRATIO</value>
+                          <minimum>${coverage.minimum}</minimum>
+                        </limit>
+                      </limits>
+                    </rule>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
       </build>
     </profile>
   </profiles>

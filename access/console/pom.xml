@@ -32,23 +32,6 @@
             <configuration>
               <arguments>
                 <argument>pages</argument>
-                <argument>${product}</argument>
-              </arguments>
-            </configuration>
-          </execution>
-          <execution>
-            <id>check</id>
-            <phase>test</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <arguments>
-                <argument>check</argument>
-                <argument>${product}</argument>
-                <argument>${skipTests}</argument>
-                <argument>${maven.test.skip}</argument>
-                <argument>${test}</argument>
               </arguments>
             </configuration>
           </execution>

@@ -18,31 +18,10 @@
     <analysis.tests>**/src/test/java/**/*.java</analysis.tests>
   </properties>
   <dependencies>
-    <!-- What the sources need: their modules, with all that those need, and what only tests do. The server is not among them,
-         so that it is tested meanwhile: its sources are read with the others, and what it needs besides is named here. -->
+    <!-- The class path of all sources and tests. -->
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>cli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>nbd</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>node</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>consensus</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
+      <artifactId>server</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
@@ -100,12 +79,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <compileSourceRoots>
-            <root>${project.basedir}/../../access</root>
-            <root>${project.basedir}/../../cluster</root>
-            <root>${project.basedir}/../../engine</root>
-            <root>${project.basedir}/../../manage</root>
-            <root>${project.basedir}/../../quality</root>
-            <root>${project.basedir}/../../server</root>
+            <root>${maven.multiModuleProjectDirectory}</root>
           </compileSourceRoots>
           <proc>none</proc>
           <useModulePath>false</useModulePath>
@@ -125,7 +99,7 @@
         <executions>
           <execution>
             <id>production</id>
-            <phase>${checks.phase}</phase>
+            <phase>verify</phase>
             <goals>
               <goal>compile</goal>
             </goals>
@@ -146,14 +120,13 @@
           </execution>
           <execution>
             <id>tests</id>
-            <phase>${checks.phase}</phase>
+            <phase>verify</phase>
             <goals>
               <goal>testCompile</goal>
             </goals>
             <configuration>
               <skip>${analysis.skip}</skip>
-              <!-- With the server's sources, which its tests need. -->
-              <testIncludes>${analysis.tests},src/main/java/io/**/*.java</testIncludes>
+              <testIncludes>${analysis.tests}</testIncludes>
               <!-- In a test a null that should not be is a failure like any other; and what is only doubtful harms no user, but takes most of the time. -->
               <compilerArgs>
                 <arg>-Werror</arg>

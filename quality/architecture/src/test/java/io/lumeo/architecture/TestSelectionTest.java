@@ -21,7 +21,7 @@ class TestSelectionTest {
       Pattern.compile("(?m)(^ *@Nightly|^ *@SeededTest.*nightly|Repetitions\\.of\\()");
 
   /// Modules that meet real processes only in the nightly check, for lack of time.
-  private static final List<String> ONLY_NIGHTLY = List.of("backup", "buckets", "ceph", "erasure");
+  private static final List<String> ONLY_NIGHTLY = List.of("backup", "buckets", "erasure");
 
   @Test
   void everyCompatibilityTestSaysWhatItProvesAndEveryModuleIsProved() throws IOException {
@@ -39,20 +39,7 @@ class TestSelectionTest {
     assertThat(proved).isEqualTo(provable);
   }
 
-  /// A module's tests are selected by their package.
-  @Test
-  void everyTestIsInThePackageOfItsModule() throws IOException {
-    for (var module : modules()) {
-      var folder =
-          "/src/test/java/io/lumeo/"
-              + (module.startsWith("cluster/") ? module : nameOf(Path.of(module)).replace("-", ""))
-              + "/";
-      assertThat(testsOf(module)).allMatch(test -> test.toString().contains(folder), folder);
-    }
-  }
-
-  @Test
-  void whatIsLeftToTheNightlyCheckIsListed() throws IOException {
+  @Test void whatIsLeftToTheNightlyCheckIsListed() throws IOException {
     var page = Files.readString(Production.ROOT.resolve("docs/design/proof.md"));
     var nightly = new ArrayList<String>();
     for (var module : modules()) {

@@ -1,5 +1,6 @@
 package io.lumeo.compatibility;
 
+import io.lumeo.testing.Repetitions;
 import io.lumeo.ceph.CephDriver;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.node.InProcessCluster;
@@ -106,7 +107,6 @@ class DriverContractIT {
     }
   }
 
-  @Nightly
   @SeededTest(seeds = 1, nightly = 2)
   void ceph(Random random) throws Exception {
     try (var rig = CephRig.start(directory.resolve("c"), CephRig.Release.INSTALLED);
@@ -121,9 +121,7 @@ class DriverContractIT {
               VolumeInspector.NONE);
       runBothWays(
           new ContractSite.OfCeph(rig, system, directory.resolve("export")),
-          site("other", other),
-          random,
-          2);
+          site("other", other), random, Repetitions.of(1, 2));
     }
   }
 

@@ -182,7 +182,7 @@ class ScriptsIT {
     Files.createDirectories(scratch.resolve("quality/rig"));
     var packages = Path.of("quality/rig/packages.txt");
     Files.copy(Repository.path(packages), scratch.resolve(packages));
-    for (var program : List.of("dirname", "rm", "sort", "cat", "grep")) {
+    for (var program : List.of("dirname", "mkdir", "rm", "sort", "cat", "grep")) {
       real(program);
     }
     program(programs.resolve("id"), "echo 1000");
@@ -294,11 +294,13 @@ class ScriptsIT {
     var script = dev();
     Files.writeString(scratch.resolve("quality/rig/packages.txt"), "# nothing\n");
     Files.writeString(scratch.resolve(".gitignore"), "programs\ntarget\n");
-    program(scratch.resolve("quality/rig/fetch-tools"), "exit 0");
+    program(scratch.resolve("quality/rig/fetch-tools"), "exit 0");program(scratch.resolve("access/console/build"), "exit 0");
+var tests = scratch.resolve("engine/persistent-data/src/test/java/io/lumeo/persistentdata");
+Files.createFile(Files.createDirectories(tests).resolve("BTreeTest.java"));
     program(
         scratch.resolve("quality/check/affected"),
         "cat >&2; echo module engine/persistent-data; echo test ReadmeIT");
-    for (var program : List.of("mkdir", "tee", "sed", "awk", "git")) {
+    for (var program : List.of("tee", "sed", "awk", "git")) {
       real(program);
     }
     program(programs.resolve("shellcheck"), "exit 0");
@@ -345,9 +347,7 @@ class ScriptsIT {
     assertThat(change.stdout())
         .contains(
             " spotless:check\n",
-            "-Dtest=io/lumeo/persistentdata/**/*Test,",
-            "-Dtest=io/lumeo/compatibility/ReadmeIT ",
-            "-Danalysis.sources=persistent-data/src/main/java/**/*.java ");
+            "-Dtest=io/lumeo/persistentdata/*Test ", "-Dit.test=io/lumeo/persistentdata/*IT,ReadmeIT ", "-Danalysis.sources=engine/persistent-data/src/main/java/**/*.java ");
     assertThat(run(script, javaHome(), "check", "--change", "HEAD").stderr().lines())
         .containsExactly("untracked");
   }
@@ -387,20 +387,25 @@ class ScriptsIT {
   @ValueSource(
       strings = {
         "spotless:check",
-        "package",
-        "persistentdata",
-        "none*--threads",
-        "analysis.sources",
-        "ReadmeIT"
+        "coverage", "integration"
       })
   void aCheckFailsWhicheverOfItsMavensDoes(String argument) throws IOException {
     var script = devInARepository();
     program(programs.resolve("mvn"), "[[ $* != *" + argument + "* ]]");
     assertThat(run(script, javaHome(), "check").expectExit(1).stdout())
-        .containsPattern("check: FAILED at: (formatting, compiling|static analysis, tests)\n$");
+        .containsPattern("check: FAILED at: (formatting|build, unit tests|integration tests, .*)\n$");
   }
 
   @Test
+void theTestCommandInstallsNothingAndCountsTheTests() throws IOException {
+var script = devInARepository();
+Files.writeString(scratch.resolve("quality/rig/packages.txt"), "absent absent\n");
+program(programs.resolve("mvn"), "echo \"$*\"; echo 'Tests run: 3, Failures: 0, Errors: 0, Skipped: 0'");
+
+assertThat(run(script, javaHome(), "test").expectSuccess().stdout()).contains(" verify\n").endsWith("3 tests passed, 0 failed, 0 skipped\ntest: passed\n");
+}
+
+@Test
   void aNightlyCheckExcludesNothing() throws IOException {
     assertThat(run(devInARepository(), javaHome(), "check", "--nightly").expectSuccess().stdout())
         .contains(" -Dnightly=true -DexcludedGroups=\n");
@@ -412,7 +417,7 @@ class ScriptsIT {
     program(
         programs.resolve("mvn"),
         """
-        case "$*" in *-Dtest=*)
+        case "$*" in *verify*)
           echo '[ERROR] io.lumeo.SomeTest.sums -- Time elapsed: 0.1 s <<< FAILURE!'
           echo 'expected: 4 but was: 5'
           exit 1
@@ -431,11 +436,11 @@ class ScriptsIT {
     var tests = "[INFO] Tests run: 3, Failures: 0, Errors: 0, Skipped: ";
     program(programs.resolve("mvn"), "echo '" + tests + "0'");
     assertThat(run(script, javaHome(), "check").expectSuccess().stdout())
-        .contains("tests: 12 run, 0 failed, 0 skipped")
+        .contains("6 tests passed, 0 failed, 0 skipped")
         .endsWith("check: passed\n");
     program(programs.resolve("mvn"), "echo '" + tests + "1'");
     assertThat(run(script, javaHome(), "check").expectExit(1).stdout())
-        .contains("tests: 12 run, 0 failed, 4 skipped")
+        .contains("4 tests passed, 0 failed, 2 skipped")
         .endsWith("check: FAILED at: no test was skipped\n");
   }
 }
