@@ -89,9 +89,9 @@ class HostConsentTest {
     // They need a cluster: ClientCommandsTest sees them ask.
     Stream.of("upload", "download", "delete", "restore", "rule")
         .forEach(verb -> known.add("client " + verb));
-    known.addAll(List.of("bucket delete", "bucket prune")); // CopiesInABucketTest sees them ask
+    known.addAll(List.of("bucket delete", "bucket prune")); // CopiesInABucketIT sees them ask
     known.add("migration cancel"); // MigrationCommandsTest sees it ask
-    known.add("access-key revoke"); // needs a cluster: S3ClientsTest sees it ask
+    known.add("access-key revoke"); // needs a cluster: S3ClientsIT sees it ask
     known.add("cluster remove"); // needs a cluster: ClusterCommandsTest sees it ask
     known.add("cluster revoke"); // the same
     known.add("cluster salvage"); // the same

@@ -318,7 +318,7 @@ class VolumesBadInputTest {
     try (var empty = new MemoryDevice(MIB);
         var data = new MemoryDevice(8 * MIB)) {
       Pool.format(empty, data, BLOCK);
-      FormatTest.save(empty, files.metadata());
+      FormatIT.save(empty, files.metadata());
     }
     changeMetadata(MetadataImage.FLAGS, 1);
     try (var volumes = Volumes.open(files, null)) {

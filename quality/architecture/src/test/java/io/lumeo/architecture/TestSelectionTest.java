@@ -39,7 +39,8 @@ class TestSelectionTest {
     assertThat(proved).isEqualTo(provable);
   }
 
-  @Test void whatIsLeftToTheNightlyCheckIsListed() throws IOException {
+  @Test
+  void whatIsLeftToTheNightlyCheckIsListed() throws IOException {
     var page = Files.readString(Production.ROOT.resolve("docs/design/proof.md"));
     var nightly = new ArrayList<String>();
     for (var module : modules()) {

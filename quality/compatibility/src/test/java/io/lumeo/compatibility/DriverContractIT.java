@@ -1,6 +1,5 @@
 package io.lumeo.compatibility;
 
-import io.lumeo.testing.Repetitions;
 import io.lumeo.ceph.CephDriver;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.node.InProcessCluster;
@@ -15,7 +14,7 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.VolumeInspector;
 import io.lumeo.testing.CephRig;
 import io.lumeo.testing.InMemory;
-import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Repetitions;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
@@ -121,7 +120,9 @@ class DriverContractIT {
               VolumeInspector.NONE);
       runBothWays(
           new ContractSite.OfCeph(rig, system, directory.resolve("export")),
-          site("other", other), random, Repetitions.of(1, 2));
+          site("other", other),
+          random,
+          Repetitions.of(1, 2));
     }
   }
 

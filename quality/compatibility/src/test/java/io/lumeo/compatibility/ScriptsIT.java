@@ -294,9 +294,10 @@ class ScriptsIT {
     var script = dev();
     Files.writeString(scratch.resolve("quality/rig/packages.txt"), "# nothing\n");
     Files.writeString(scratch.resolve(".gitignore"), "programs\ntarget\n");
-    program(scratch.resolve("quality/rig/fetch-tools"), "exit 0");program(scratch.resolve("access/console/build"), "exit 0");
-var tests = scratch.resolve("engine/persistent-data/src/test/java/io/lumeo/persistentdata");
-Files.createFile(Files.createDirectories(tests).resolve("BTreeTest.java"));
+    program(scratch.resolve("quality/rig/fetch-tools"), "exit 0");
+    program(scratch.resolve("access/console/build"), "exit 0");
+    var tests = scratch.resolve("engine/persistent-data/src/test/java/io/lumeo/persistentdata");
+    Files.createFile(Files.createDirectories(tests).resolve("BTreeTest.java"));
     program(
         scratch.resolve("quality/check/affected"),
         "cat >&2; echo module engine/persistent-data; echo test ReadmeIT");
@@ -347,7 +348,9 @@ Files.createFile(Files.createDirectories(tests).resolve("BTreeTest.java"));
     assertThat(change.stdout())
         .contains(
             " spotless:check\n",
-            "-Dtest=io/lumeo/persistentdata/*Test ", "-Dit.test=io/lumeo/persistentdata/*IT,ReadmeIT ", "-Danalysis.sources=engine/persistent-data/src/main/java/**/*.java ");
+            "-Dtest=io/lumeo/persistentdata/*Test ",
+            "-Dit.test=io/lumeo/persistentdata/*IT,ReadmeIT ",
+            "-Danalysis.sources=engine/persistent-data/src/main/java/**/*.java ");
     assertThat(run(script, javaHome(), "check", "--change", "HEAD").stderr().lines())
         .containsExactly("untracked");
   }
@@ -384,28 +387,29 @@ Files.createFile(Files.createDirectories(tests).resolve("BTreeTest.java"));
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "spotless:check",
-        "coverage", "integration"
-      })
+  @ValueSource(strings = {"spotless:check", "coverage", "integration"})
   void aCheckFailsWhicheverOfItsMavensDoes(String argument) throws IOException {
     var script = devInARepository();
     program(programs.resolve("mvn"), "[[ $* != *" + argument + "* ]]");
     assertThat(run(script, javaHome(), "check").expectExit(1).stdout())
-        .containsPattern("check: FAILED at: (formatting|build, unit tests|integration tests, .*)\n$");
+        .containsPattern(
+            "check: FAILED at: (formatting|build, unit tests|integration tests, .*)\n$");
   }
 
   @Test
-void theTestCommandInstallsNothingAndCountsTheTests() throws IOException {
-var script = devInARepository();
-Files.writeString(scratch.resolve("quality/rig/packages.txt"), "absent absent\n");
-program(programs.resolve("mvn"), "echo \"$*\"; echo 'Tests run: 3, Failures: 0, Errors: 0, Skipped: 0'");
+  void theTestCommandInstallsNothingAndCountsTheTests() throws IOException {
+    var script = devInARepository();
+    Files.writeString(scratch.resolve("quality/rig/packages.txt"), "absent absent\n");
+    program(
+        programs.resolve("mvn"),
+        "echo \"$*\"; echo 'Tests run: 3, Failures: 0, Errors: 0, Skipped: 0'");
 
-assertThat(run(script, javaHome(), "test").expectSuccess().stdout()).contains(" verify\n").endsWith("3 tests passed, 0 failed, 0 skipped\ntest: passed\n");
-}
+    assertThat(run(script, javaHome(), "test").expectSuccess().stdout())
+        .contains(" verify\n")
+        .endsWith("3 tests passed, 0 failed, 0 skipped\ntest: passed\n");
+  }
 
-@Test
+  @Test
   void aNightlyCheckExcludesNothing() throws IOException {
     assertThat(run(devInARepository(), javaHome(), "check", "--nightly").expectSuccess().stdout())
         .contains(" -Dnightly=true -DexcludedGroups=\n");

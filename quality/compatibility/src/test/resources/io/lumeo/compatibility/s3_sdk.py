@@ -1,4 +1,4 @@
-"""What S3ClientsTest has the AWS SDK do. Two gateways serve one cluster, one of them over TLS."""
+"""What S3ClientsIT has the AWS SDK do. Two gateways serve one cluster, one of them over TLS."""
 
 import base64
 import contextlib

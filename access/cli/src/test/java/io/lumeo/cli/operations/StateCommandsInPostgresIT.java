@@ -1,0 +1,13 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.testing.PostgresServer;
+
+/// The same, remembered in PostgreSQL.
+class StateCommandsInPostgresIT extends StateCommandsTest {
+  private final String address = PostgresServer.shared().newDatabase();
+
+  @Override
+  String database() {
+    return "database: %s\ndatabasePassword: env:STATE".formatted(address);
+  }
+}

@@ -1,0 +1,216 @@
+package io.lumeo.thin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.testing.Mounts;
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The file system under a pool is full: what needs space says so, nothing breaks, and with space
+/// everything goes on. The file system is a tmpfs of 1 MiB, which only root can mount.
+class FullDiskIT {
+  private static final long BLOCK = 64 << 10;
+  private static final long MIB = 1 << 20;
+
+  @TempDir private Path folder;
+  private PoolFiles files;
+
+  @BeforeEach
+  void mount() {
+    Tool.named("mount").run("-t", "tmpfs", "-o", "size=1m", "lumeo-test", folder).expectSuccess();
+    files = PoolFiles.in(folder);
+  }
+
+  @AfterEach
+  void unmount() {
+    Mounts.unmount(folder);
+  }
+
+  private static Volumes.Format format(long metadataBytes) {
+    return new Volumes.Format(BLOCK, 64 * MIB, metadataBytes, PoolOptions.DEFAULT);
+  }
+
+  @Test
+  void aPoolThatDoesNotFitIsNotMade() {
+    assertThatThrownBy(() -> Volumes.create(files, format(2 * MIB)))
+        .isInstanceOf(StorageException.OutOfSpace.class);
+    assertThat(folder).isEmptyDirectory();
+  }
+
+  @Test
+  void aFullDiskFailsWhatNeedsSpaceAndBreaksNothing() throws IOException {
+    var ballast = folder.resolve("ballast");
+    try (var volumes = Volumes.create(files, format(64 * 4096))) {
+      volumes.createVolume("v", 32 * MIB, Set.of(), null, null);
+      Files.write(ballast, new byte[(int) (4 * BLOCK)]);
+      try (var device = volumes.open("v")) {
+        long mapped = fill(device);
+        assertThat(mapped).isGreaterThan(2);
+        device.flush();
+        assertThat(volumes.details().get("v").mappedBlocks()).isEqualTo(mapped);
+        long made = fillCatalogue(volumes);
+        assertThat(volumes.status().mode()).isEqualTo(PoolMode.WRITE);
+        assertThat(volumes.list()).hasSize((int) made + 1);
+
+        Files.delete(ballast);
+        device.write(mapped * BLOCK, MemorySegment.ofArray(new byte[(int) BLOCK]));
+        volumes.createVolume("fits", MIB, Set.of(), null, null);
+      }
+    }
+    assertThat(Volumes.check(files, Progress.NONE).problems()).isEmpty();
+    try (var volumes = Volumes.open(files, null)) {
+      assertThat(volumes.get("fits").sizeBytes()).isEqualTo(MIB);
+      for (var volume : volumes.list()) {
+        volumes.delete(volume.name(), Progress.NONE);
+      }
+    }
+  }
+
+  @Test
+  void aShrinkThatCannotBeRecordedLeavesOpenHandlesAsLargeAsTheyWere() throws IOException {
+    try (var volumes = Volumes.create(files, format(64 * 4096))) {
+      volumes.createVolume("data", 32 * MIB, Set.of(), null, null);
+      var name = "v".repeat(127);
+      volumes.createVolume(name, MIB, Set.of(), null, null);
+      try (var filler = volumes.open("data");
+          var device = volumes.open(name)) {
+        fill(filler);
+        fillCatalogue(volumes);
+
+        assertThatThrownBy(() -> volumes.resize(name, BLOCK))
+            .isInstanceOf(StorageException.OutOfSpace.class)
+            .hasMessageContaining("pool.catalogue");
+
+        assertThat(volumes.get(name).sizeBytes()).isEqualTo(MIB);
+        assertThat(device.sizeBytes()).isEqualTo(MIB);
+      }
+    }
+  }
+
+  /// A file made by truncate(1) has no space of its own yet.
+  @Test
+  void metadataThatWasMadeSparseHasItsSpaceBeforeTheDiskIsFull() throws IOException {
+    try (var file = new RandomAccessFile(files.metadata().toFile(), "rw")) {
+      file.setLength(64 * 4096);
+    }
+    try (var volumes = Volumes.create(files, format(0))) {
+      volumes.createVolume("v", 32 * MIB, Set.of(), null, null);
+      try (var device = volumes.open("v")) {
+        fill(device);
+        for (int round = 0; round < 20; round++) {
+          device.discard(0, BLOCK);
+          device.flush();
+          device.write(0, MemorySegment.ofArray(new byte[(int) BLOCK]).fill((byte) round));
+          device.flush();
+        }
+      }
+      assertThat(volumes.status().mode()).isEqualTo(PoolMode.WRITE);
+    }
+  }
+
+  /// The file has grown by the first try, but its space was not to be had.
+  @Test
+  void metadataThatFoundNoSpaceToGrowAreRefusedItAgain() throws IOException {
+    try (var volumes = Volumes.create(files, format(64 * 4096))) {
+      for (int tries = 0; tries < 2; tries++) {
+        assertThatThrownBy(() -> volumes.extendMetadata(2 * MIB))
+            .isInstanceOf(StorageException.OutOfSpace.class);
+        assertThat(volumes.status().metadataTotalBlocks()).isEqualTo(64);
+      }
+    }
+  }
+
+  /// The rollback was done, and that could not be written down: the next opening would see it by
+  /// the tick of the snapshot clock, unless the volume has taken part in a snapshot since.
+  @ParameterizedTest
+  @ValueSource(strings = {"a snapshot", "a snapshot by message", "a rollback to it", "a tag"})
+  void aRollbackThatCouldNotBeRecordedIsRememberedBeyond(String next) throws IOException {
+    var ballast = folder.resolve("ballast");
+    long sizeBytes;
+    try (var volumes = Volumes.create(files, format(64 * 4096))) {
+      volumes.createVolume("v", MIB, Set.of(), null, null);
+      volumes.createSnapshot("small", "v", Set.of());
+      volumes.createClone("clone", "v", Set.of());
+      volumes.resize("v", 2 * MIB);
+      volumes.createSnapshot("large", "v", Set.of());
+      sizeBytes = rollBackUntilUnrecorded(volumes, ballast);
+      assertThat(volumes.get("v").sizeBytes()).isEqualTo(sizeBytes);
+      Files.delete(ballast);
+      switch (next) {
+        case "a snapshot" -> volumes.createSnapshot("later", "v", Set.of());
+        case "a snapshot by message" -> volumes.message("create_snap 99 " + volumes.get("v").id());
+        case "a rollback to it" -> volumes.rollback("clone", "v");
+        default -> volumes.setTags("v", Set.of("tag"));
+      }
+    }
+    try (var volumes = Volumes.open(files, null)) {
+      assertThat(volumes.get("v").sizeBytes()).isEqualTo(sizeBytes);
+    }
+  }
+
+  /// Rolls back and forth with the disk full but for a page at a time, until one is done of which
+  /// the end was not recorded. Returns the size that it brought.
+  private static long rollBackUntilUnrecorded(Volumes volumes, Path ballast) throws IOException {
+    for (int pages = 1; pages < 100; pages++) {
+      fillBut(pages, ballast);
+      for (int i = 0; i < 200; i++) {
+        var snapshot = i % 2 == 0 ? "small" : "large";
+        long tick = volumes.status().snapshotTime();
+        try {
+          volumes.rollback("v", snapshot);
+        } catch (StorageException.OutOfSpace full) {
+          if (volumes.status().snapshotTime() > tick) {
+            return volumes.get(snapshot).sizeBytes();
+          }
+          break;
+        }
+      }
+    }
+    throw new AssertionError("each rollback was recorded, or not done");
+  }
+
+  private static void fillBut(int pages, Path ballast) throws IOException {
+    Files.deleteIfExists(ballast);
+    long free = ballast.getParent().toFile().getUsableSpace();
+    Files.write(ballast, new byte[(int) (free - pages * 4096L)]);
+  }
+
+  /// Returns how many blocks were written before there was no space.
+  private static long fill(ThinDevice device) {
+    for (long block = 0; ; block++) {
+      long offset = block * BLOCK;
+      try {
+        device.write(offset, MemorySegment.ofArray(new byte[(int) BLOCK]).fill((byte) 1));
+      } catch (StorageException.OutOfSpace full) {
+        return block;
+      } catch (IOException other) {
+        throw new AssertionError("a full disk must be told as one", other);
+      }
+    }
+  }
+
+  /// Returns how many volumes were made before the catalogue had no space.
+  private static int fillCatalogue(Volumes volumes) throws IOException {
+    for (int made = 0; ; made++) {
+      try {
+        volumes.createVolume("%03d".formatted(made) + "n".repeat(120), MIB, Set.of(), null, null);
+      } catch (StorageException.OutOfSpace full) {
+        assertThat(full).hasMessageContaining("pool.catalogue").hasMessageContaining("full");
+        return made;
+      }
+    }
+  }
+}

@@ -1,0 +1,22 @@
+package io.lumeo.forecasts;
+
+import io.lumeo.state.PostgresAddress;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.PostgresDatabase;
+import io.lumeo.testing.PostgresServer;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The same, remembered in PostgreSQL.
+class TuningResultsInPostgresIT extends TuningResultsTest {
+  private final StateLocation place =
+      new PostgresDatabase(
+          PostgresAddress.parse(PostgresServer.shared().newDatabase()),
+          () -> Optional.of(PostgresServer.PASSWORD),
+          Path.of("none"));
+
+  @Override
+  StateLocation place() {
+    return place;
+  }
+}

@@ -1,0 +1,240 @@
+package io.lumeo.compatibility;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.S3Properties;
+import io.lumeo.testing.InMemory;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The S3 of a real cluster, in the hands of the AWS SDK for Python, restic, rclone and s3cmd.
+@Tag("s3")
+@Tag("http")
+@Tag("files")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class S3ClientsIT {
+  private S3Cluster cluster;
+
+  @BeforeAll
+  void start(@TempDir(factory = InMemory.class) Path folder) throws IOException {
+    cluster = S3Cluster.start(folder);
+  }
+
+  @AfterAll
+  void stop() throws IOException {
+    cluster.close();
+  }
+
+  @Test
+  void theSdkDoesWhatItsKeyMayAndAFileIsAnObject() throws IOException {
+    var administrator = cluster.key("all --role administrator");
+    var revoked = cluster.key("old");
+    assertThat(cluster.lumeo("access-key revoke old").expectExit(2).stderr()).contains("--yes");
+    cluster.lumeo("access-key revoke old --yes").expectSuccess();
+    var keys =
+        Map.of(
+            "OPERATOR", cluster.key("host1 --for shared/host1/ --for own"),
+            "VIEWER", cluster.key("reader --role viewer"),
+            "EXPIRED", cluster.key("brief --valid-for 1s"),
+            "REVOKED", revoked,
+            "SUSPENDED", cluster.key("restored"));
+    suspend(Objects.requireNonNull(keys.get("SUSPENDED")));
+    suspend(Objects.requireNonNull(keys.get("VIEWER")));
+    cluster.lumeo("access-key confirm reader").expectSuccess();
+    assertThat(cluster.lumeo("access-key list").expectSuccess().stdout())
+        .containsPattern("(?m)^restored .* yes$")
+        .containsPattern("(?m)^reader .* no$");
+    var python =
+        S3Cluster.client(administrator, "/usr/bin/python3", "-c")
+            .with("HTTP", cluster.http())
+            .with("HTTPS", cluster.https())
+            .with("AWS_CA_BUNDLE", cluster.certificate().toString());
+    for (var key : keys.entrySet()) {
+      python = python.with(key.getKey(), key.getValue().id() + " " + key.getValue().secret());
+    }
+    try (var admin = AdminClient.open(cluster.nodes().credentials());
+        var files = ClusterFiles.open(admin);
+        var script = Objects.requireNonNull(getClass().getResourceAsStream("s3_sdk.py"))) {
+      var body = new ByteArrayInputStream("a file".getBytes(UTF_8));
+      files.put("folder/file", body, 0, Map.of("owner", "anna"), Precondition.NONE);
+
+      python.run(new String(script.readAllBytes(), UTF_8)).expectSuccess();
+
+      var object = files.head("folder/object").orElseThrow();
+      assertThat(object.metadata()).containsEntry("owner", "bo");
+      assertThat(files.read(object, 0, object.sizeBytes())).hasContent("an object");
+    }
+    for (var shown : List.of("access-key list -o json", "audit list -o json")) {
+      assertThat(cluster.lumeo(shown).expectSuccess().stdout())
+          .contains("host1")
+          .doesNotContain(administrator.secret());
+    }
+    await()
+        .atMost(Timeouts.HANG)
+        .ignoreExceptionsInstanceOf(NoSuchFileException.class)
+        .untilAsserted(() -> requireLogged(administrator));
+  }
+
+  private void requireLogged(S3Cluster.Key administrator) throws IOException {
+    var logs =
+        Map.of(
+            "gateway-1.audit",
+            List.of("key all,s3,DELETE,names,204", "key host1,s3,PUT ?versioning,own,403"),
+            "gateway-1.access",
+            List.of(
+                "key reader,s3,GET,shared/host2/k,200",
+                "null,s3,PUT,proved/k,403",
+                "key all,s3,DELETE,nulls/k,204",
+                "key host1,s3,DELETE,own/batch,403"),
+            "master-1.audit",
+            List.of(
+                "admin admin,rpc,set-property,s3/key/%s,done".formatted(administrator.id()),
+                "gateway gateway-1,rpc,enable-versioning,own,done"),
+            "master-1.access",
+            List.of(
+                "admin admin,rpc,put,folder/file,done",
+                "gateway gateway-1,rpc,purge,own/k,done",
+                "gateway gateway-1,rpc,complete-upload,parts/k,done",
+                "gateway gateway-1,rpc,put,plain/k,stale"));
+    for (var log : logs.entrySet()) {
+      var text = cluster.log(log.getKey());
+      assertThat(text).doesNotContain(administrator.secret(), "Signature=", "X-Amz-Signature");
+      assertThat(text.replaceAll("\"\\w+\":|\"", "")).contains(log.getValue());
+    }
+  }
+
+  /// As a restore of the masters does.
+  private void suspend(S3Cluster.Key key) throws IOException {
+    try (var admin = AdminClient.open(cluster.nodes().credentials())) {
+      var name = S3Properties.KEY + key.id();
+      var value = admin.call(new FileRequest.GetProperty(name)).value();
+      var change = new FileChange.SetProperty(name, value, S3Properties.SUSPENDED + value);
+      admin.call(new FileRequest.Change(0, change));
+    }
+  }
+
+  /// Over HTTP it signs each chunk.
+  @Nightly
+  @Test
+  void resticBacksUpPrunesChecksAndRestores(@TempDir Path folder) throws IOException {
+    var restic =
+        S3Cluster.client(cluster.key("restic --for restic/one/"), "restic", "--no-cache")
+            .with("RESTIC_PASSWORD", "secret")
+            .with("RESTIC_REPOSITORY", "s3:" + cluster.http() + "/restic/one");
+    var source = tree(folder);
+    restic.run("init").expectSuccess();
+    restic.run("backup", source).expectSuccess();
+    Files.delete(source.resolve("half"));
+    restic.run("backup", source).expectSuccess();
+    restic.run("forget", "--keep-last", 1, "--prune").expectSuccess();
+
+    var overTls = restic.with("RESTIC_REPOSITORY", "s3:" + cluster.https() + "/restic/one");
+    overTls.run("--cacert", cluster.certificate(), "check", "--read-data").expectSuccess();
+    restic.run("restore", "latest", "--target", folder.resolve("back")).expectSuccess();
+    requireSame(source, folder.resolve("back" + source));
+  }
+
+  @Nightly
+  @Test
+  void rcloneSyncsCopiesInPartsAndPurges(@TempDir Path folder) throws IOException {
+    var rclone =
+        S3Cluster.client(
+                cluster.key("rclone --role administrator"),
+                "rclone",
+                "--config=",
+                "--retries=1",
+                "--low-level-retries=1")
+            .with("AWS_CA_BUNDLE", "")
+            .with("RCLONE_S3_PROVIDER", "Other")
+            .with("RCLONE_S3_ENV_AUTH", "true")
+            .with("RCLONE_S3_ENDPOINT", cluster.http())
+            .with("RCLONE_S3_UPLOAD_CUTOFF", "5M")
+            .with("RCLONE_S3_COPY_CUTOFF", "5M")
+            .with("RCLONE_S3_LIST_CHUNK", "2");
+    var source = tree(folder);
+    rclone.run("sync", source, ":s3:rclone/a").expectSuccess();
+    Files.delete(source.resolve("half"));
+    rclone.run("sync", source, ":s3:rclone/a").expectSuccess();
+    rclone.run("move", ":s3:rclone/a", ":s3:rclone/b").expectSuccess();
+    rclone.run("check", source, ":s3:rclone/b").expectSuccess();
+    rclone.run("copy", ":s3:rclone/b", folder.resolve("back")).expectSuccess();
+    requireSame(source, folder.resolve("back"));
+    rclone.run("purge", ":s3:rclone").expectSuccess();
+    assertThat(rclone.run("lsd", ":s3:").expectSuccess().stdout()).doesNotContain("rclone");
+  }
+
+  @Nightly
+  @Test
+  void s3cmdSyncsCopiesAndRemoves(@TempDir Path folder) throws IOException {
+    var host = cluster.https().substring("https://".length());
+    var s3cmd =
+        S3Cluster.client(
+            cluster.key("s3cmd --role administrator"),
+            "s3cmd",
+            "--config=/dev/null",
+            "--host=" + host,
+            "--host-bucket=" + host,
+            "--ca-certs=" + cluster.certificate(),
+            "--multipart-chunk-size-mb=5",
+            "--stop-on-error");
+    var source = tree(folder);
+    s3cmd.run("mb", "s3://s3cmd").expectSuccess();
+    s3cmd.run("sync", source + "/", "s3://s3cmd/a/").expectSuccess();
+    s3cmd.run("cp", "--recursive", "s3://s3cmd/a/", "s3://s3cmd/b/").expectSuccess();
+    assertThat(s3cmd.run("info", "s3://s3cmd/b/half").expectSuccess().stdout()).contains("3145728");
+    s3cmd.run("sync", "s3://s3cmd/b/", folder + "/back/").expectSuccess();
+    requireSame(source, folder.resolve("back"));
+    s3cmd.run("rb", "--recursive", "--force", "s3://s3cmd").expectSuccess();
+    assertThat(s3cmd.run("ls").expectSuccess().stdout()).doesNotContain("s3cmd");
+  }
+
+  private static Path tree(Path folder) throws IOException {
+    var tree = Files.createDirectories(folder.resolve("tree/a b+c")).getParent();
+    var random = new Random(1);
+    var sizes =
+        Map.of(
+            "large",
+            (12 << 20) + 1,
+            "half",
+            3 << 20,
+            "empty",
+            0,
+            "a b+c/100%;x=y&?#",
+            1,
+            "a b+c/~",
+            99);
+    for (var file : sizes.entrySet()) {
+      var bytes = new byte[file.getValue()];
+      random.nextBytes(bytes);
+      Files.write(tree.resolve(file.getKey()), bytes);
+    }
+    return tree;
+  }
+
+  private static void requireSame(Path one, Path other) {
+    Tool.named("diff").run("--recursive", one, other).expectSuccess();
+  }
+}

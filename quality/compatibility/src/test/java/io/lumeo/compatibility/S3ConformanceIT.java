@@ -1,0 +1,165 @@
+package io.lumeo.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.w3c.dom.Element;
+
+/// Runs Ceph's `s3-tests`, whole and unchanged, against a real gateway. Each of its tests must end
+/// as `s3-tests.txt` says, which also gives the reason for each that does not pass.
+///
+/// `-Donly=EXPRESSION` chooses some, as pytest's `-k` does. Their tracebacks are left in
+/// `target/s3-tests.xml`.
+@Tag("s3")
+@Tag("docs")
+class S3ConformanceIT {
+  private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
+  private static final Path EXPECTED =
+      ROOT.resolve("quality/compatibility/src/test/resources/io/lumeo/compatibility/s3-tests.txt");
+
+  /// Tests that end alike, for one reason.
+  ///
+  /// @param outcome `passed`, `failed` or `skipped`
+  private record Group(String outcome, String name, List<String> tests) {}
+
+  private record Ended(String outcome, String message) {}
+
+  @Test
+  @Nightly
+  void eachTestEndsAsIsListed(@TempDir Path folder) throws Exception {
+    var only = System.getProperty("only", "");
+    var ended = read(run(folder, only));
+
+    var expected = new TreeMap<String, String>();
+    groups().forEach(group -> group.tests().forEach(test -> expected.put(test, group.outcome())));
+    var surprises = new ArrayList<String>();
+    ended.forEach((test, end) -> {
+      var listed = expected.getOrDefault(test, "nothing");
+      if (!listed.equals(end.outcome())) {
+        surprises.add(
+            "%s %s, listed is %s: %s".formatted(test, end.outcome(), listed, end.message()));
+      }
+    });
+    assertThat(String.join("\n", surprises)).isEmpty();
+    if (only.isEmpty()) {
+      assertThat(ended.keySet()).containsExactlyElementsOf(expected.keySet());
+    }
+  }
+
+  @Test
+  void theDocumentsStateTheCountsOfTheList() throws IOException {
+    var groups = groups();
+    var all = groups.stream().flatMap(group -> group.tests().stream()).toList();
+    assertThat(all).doesNotHaveDuplicates();
+    assertThat(ROOT.resolve("docs/design/cluster-s3.md"))
+        .content()
+        .contains(
+            groups.stream()
+                .map(it ->
+                    "| %d | %s | %s |\n".formatted(it.tests().size(), it.outcome(), it.name()))
+                .collect(Collectors.joining()));
+    for (var page : List.of("cluster-s3.md", "zh-CN/cluster-s3.md")) {
+      assertThat(Files.readString(ROOT.resolve("docs/manual").resolve(page)).replace(",", ""))
+          .contains(
+              " %d ".formatted(all.size()), " %d ".formatted(groups.getFirst().tests().size()));
+    }
+  }
+
+  private static Path run(Path folder, String only) throws IOException {
+    var home = S3Cluster.fetched("s3-tests");
+    var report = Files.createDirectories(Path.of("target")).resolve("s3-tests.xml");
+    Files.deleteIfExists(report);
+    try (var cluster = S3Cluster.start(folder)) {
+      var settings = Files.writeString(folder.resolve("s3tests.conf"), settings(cluster));
+      // Pytest's own tracebacks parse the 20,000 lines of the suite anew at each failure. And with
+      // one attempt the SDK hides no error of ours.
+      var result =
+          Tool.of(List.of("/usr/bin/python3", "-m", "pytest", "-q", "--tb=native", "-rN"))
+              .within(Timeouts.LONG_JOB)
+              .with("PYTHONPATH", home.resolve("python").toString())
+              .with("S3TEST_CONF", settings.toString())
+              .with("AWS_MAX_ATTEMPTS", "1")
+              .with("AWS_EC2_METADATA_DISABLED", "true")
+              .with("no_proxy", "*")
+              .run("--junitxml", report, "-k", only, home.resolve("suite/s3tests/functional"));
+      assertThat(report).as(result.stderr()).exists();
+    }
+    return report;
+  }
+
+  /// The suite's main user is an administrator. Its other users have a key for another bucket.
+  private static String settings(S3Cluster cluster) {
+    var address = URI.create(cluster.http());
+    var settings =
+        new StringBuilder(
+            "[DEFAULT]\nhost=%s\nport=%d\nis_secure=False\ntenant=other\nemail=nobody@example.org\n"
+                .formatted(address.getHost(), address.getPort()));
+    settings.append(user("s3 main", "lumeo", cluster.key("main --role administrator")));
+    var other = cluster.key("other --for other");
+    for (var section : List.of("s3 alt", "s3 tenant", "iam", "iam root", "iam alt root")) {
+      settings.append(user(section, "other", other));
+    }
+    return settings.toString();
+  }
+
+  private static String user(String section, String name, S3Cluster.Key key) {
+    return "[%s]\nuser_id=%s\ndisplay_name=%s\naccess_key=%s\nsecret_key=%s\n"
+        .formatted(section, name, name, key.id(), key.secret());
+  }
+
+  /// By the name of the test's file and its own, both without `test_`.
+  private static Map<String, Ended> read(Path report) throws Exception {
+    var parser = DocumentBuilderFactory.newDefaultInstance().newDocumentBuilder();
+    var cases = parser.parse(report.toFile()).getElementsByTagName("testcase");
+    var ended = new TreeMap<String, Ended>();
+    for (int i = 0; i < cases.getLength(); i++) {
+      var test = (Element) cases.item(i);
+      var name =
+          test.getAttribute("classname").replaceFirst(".*\\.test_", "")
+              + test.getAttribute("name").replaceFirst("^test_", " ");
+      // A test that fails, and whose cleaning up fails too, is there twice.
+      ended.putIfAbsent(name, endOf(test));
+    }
+    assertThat(ended).isNotEmpty();
+    return ended;
+  }
+
+  private static Ended endOf(Element test) {
+    for (var kind : List.of("failure", "error", "skipped")) {
+      if (test.getElementsByTagName(kind).item(0) instanceof Element told) {
+        return new Ended(
+            kind.equals("skipped") ? kind : "failed",
+            told.getAttribute("message").lines().findFirst().orElse(""));
+      }
+    }
+    return new Ended("passed", "");
+  }
+
+  private static List<Group> groups() throws IOException {
+    var groups = new ArrayList<Group>();
+    for (var line : Files.readAllLines(EXPECTED)) {
+      if (line.startsWith("== ")) {
+        var sides = line.substring(3).split(": ", 2);
+        groups.add(new Group(sides[0], sides[1], new ArrayList<>()));
+      } else if (!line.isBlank() && !line.startsWith("#")) {
+        groups.getLast().tests().add(line);
+      }
+    }
+    return groups;
+  }
+}
