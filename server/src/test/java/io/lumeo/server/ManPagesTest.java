@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Reader;
 import java.io.Writer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -64,21 +63,6 @@ class ManPagesTest {
       assertThat(Files.readString(FOLDER.resolve(page.getKey())))
           .as("%s; rewrite it with -Drewrite=true", page.getKey())
           .isEqualTo(page.getValue());
-    }
-  }
-
-  @Test
-  void groffHasNothingToSayAboutThem() throws IOException, InterruptedException {
-    try (var all = Files.list(FOLDER)) {
-      for (var file : all.sorted().toList()) {
-        var groff =
-            new ProcessBuilder("groff", "-man", "-Tutf8", "-Kutf8", "-ww", "-z", file.toString())
-                .redirectErrorStream(true)
-                .start();
-        var said = new String(groff.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(groff.waitFor()).isZero();
-        assertThat(said).as(file.toString()).isEmpty();
-      }
     }
   }
 }

@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.cli.Size;
 import io.lumeo.cli.pools.PoolFormat;
 import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
@@ -58,17 +57,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import picocli.CommandLine;
 
-class ServerTest {
+class ServerTest extends ServerTestBase {
   private static final Volumes.Format FORMAT =
       new Volumes.Format(64 << 10, 16 << 20, 0, PoolOptions.DEFAULT);
-
-  @TempDir Path directory;
-
-  private Server start() throws IOException {
-    return Server.start(ServerOptions.onFreePorts(directory));
-  }
 
   private static NbdClient connect(Server server, String volume) throws IOException {
     return NbdClient.connect(socket(server), volume);
@@ -340,12 +332,6 @@ class ServerTest {
     return server.volumes().volumes().get("vol0");
   }
 
-  private static PoolFormat format(String... words) {
-    var format = new PoolFormat();
-    new CommandLine(format).registerConverter(Size.class, new Size.Converter()).parseArgs(words);
-    return format;
-  }
-
   private static void assertBusy(ThrowingCallable change) {
     assertThatThrownBy(change)
         .isInstanceOf(StorageException.Busy.class)
@@ -483,21 +469,6 @@ class ServerTest {
     assertThat(elsewhere).isDirectoryNotContaining("glob:**.served");
   }
 
-  @Test
-  void whoNamesAServedPoolByItsFilesIsToldItsDirectory(@TempDir Path elsewhere) throws Exception {
-    var files = PoolFiles.of(elsewhere.resolve("m"), elsewhere.resolve("d"));
-    var commands = List.of("volume list", "pool check", "pool dump", "volume create v 1G");
-    try (var _ = Server.start(options(files, new PoolFormat()))) {
-      for (var command : commands) {
-        assertToldTheDirectory(command, files);
-      }
-    }
-    try (var _ = start()) {
-      assertToldTheDirectory("volume list", PoolFiles.in(directory));
-    }
-    assertThat(LumeoProcess.run(named("volume list", files)).output()).contains("vol0");
-  }
-
   /// As a server that was killed leaves it, whose directory has another pool's server by now.
   @Test
   void anOldNoteSendsNobodyToAnotherPool(@TempDir Path elsewhere) throws Exception {
@@ -513,22 +484,6 @@ class ServerTest {
         assertThat(ServedFrom.find(files)).isEmpty();
       }
     }
-  }
-
-  private void assertToldTheDirectory(String command, PoolFiles files) throws Exception {
-    var outcome = LumeoProcess.run(named(command, files));
-    assertThat(outcome.output())
-        .as(command)
-        .isEqualTo(
-            "lumeo: the pool in %s and %s is served from %s; name it with --dir %s in place of its files%n"
-                .formatted(files.metadata(), files.data(), directory, directory));
-    assertThat(outcome.exitCode()).isEqualTo(7);
-  }
-
-  private static String[] named(String command, PoolFiles files) {
-    return "%s --meta %s --data %s --catalogue %s"
-        .formatted(command, files.metadata(), files.data(), files.catalogue())
-        .split(" ");
   }
 
   @Test
@@ -559,11 +514,6 @@ class ServerTest {
 
   private static PoolFormat readOnly() {
     return format("--read-only");
-  }
-
-  private ServerOptions options(PoolFiles files, PoolFormat format) {
-    var free = ServerOptions.onFreePorts(directory);
-    return new ServerOptions(directory, files, format, "vol0", 1 << 20, free.nbd(), free.rest());
   }
 
   @Test
@@ -759,18 +709,6 @@ class ServerTest {
       assertThat(other.resolve("server.json")).doesNotExist();
       Volumes.open(PoolFiles.in(other), null).close();
     }
-  }
-
-  private static ServerOptions options(
-      Path directory, InetSocketAddress nbd, InetSocketAddress rest) {
-    return new ServerOptions(
-        directory,
-        PoolFiles.in(directory),
-        new PoolFormat(),
-        "vol0",
-        1 << 20,
-        new NbdListeners(directory.resolve("s"), nbd),
-        rest);
   }
 
   @ParameterizedTest

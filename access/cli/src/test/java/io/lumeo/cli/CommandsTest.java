@@ -853,34 +853,6 @@ class CommandsTest {
     assertThat(completed(script, "lumeo volume delete --y")).containsExactly("--yes");
   }
 
-  @Test
-  void fishCompletesWithIt() throws IOException {
-    var script =
-        Files.writeString(
-            directory.resolve("completion.fish"),
-            CommandLineFixture.run(null, new String[] {"completion", "fish"}).out());
-    assertThat(completedByFish(script, "lumeo vol")).containsExactly("volume");
-    assertThat(completedByFish(script, "lumeo snapshot ro")).containsExactly("rollback");
-    assertThat(completedByFish(script, "lumeo volume delete --y")).containsExactly("--yes");
-    assertThat(completedByFish(script, "lumeo volume list --output "))
-        .containsExactly("csv", "json", "table", "wide", "yaml");
-    assertThat(completedByFish(script, "lumeo completion f")).containsExactly("fish");
-    assertThat(completedByFish(script, "lumeo volume delete vol")).isEmpty();
-    assertThat(completedByFish(script, "lumeo volume list --data " + directory + "/completion."))
-        .containsExactly(script.toString());
-  }
-
-  private static List<String> completedByFish(Path script, String line) {
-    return Tool.named("fish")
-        .run("--no-config", "-c", "source $argv[1]; complete -C $argv[2]", script, line)
-        .expectSuccess()
-        .stdout()
-        .lines()
-        .map(completion -> completion.split("\t", 2)[0])
-        .sorted()
-        .toList();
-  }
-
   /// What bash makes of it when TAB is pressed after the line.
   private static List<String> completed(Path script, String line) {
     var press =

@@ -5,13 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.pools.ExportView;
-import io.lumeo.pools.IoView;
 import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.PoolSystem;
 import io.lumeo.rest.client.Clients;
 import io.lumeo.rest.client.DirectoryPool;
 import io.lumeo.rest.client.RunningServer;
-import io.lumeo.rest.client.ServerClient;
 import io.lumeo.rest.client.Watcher;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Extent;
@@ -21,27 +18,20 @@ import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.Repository;
-import io.lumeo.testing.SmallDisk;
 import io.lumeo.testing.Timeouts;
-import io.lumeo.thin.PoolFiles;
-import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Progress;
-import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.StandardProtocolFamily;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.channels.ServerSocketChannel;
@@ -62,67 +52,13 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The resources over the real server, on a real pool.
-class RestServerTest {
-  private static final long GIB = 1L << 30;
-
-  @TempDir Path directory;
-
-  private final HttpClient http = HttpClient.newHttpClient();
-  private OpenPool local;
-  private Token token;
-  private RestServer server;
-  private StorageSystem remote;
-
-  @BeforeEach
-  void serve() throws IOException {
-    var format = new Volumes.Format(64 << 10, GIB, 0, PoolOptions.DEFAULT);
-    var export =
-        new ExportView(
-            "v",
-            "nbd+unix:///v?socket=s",
-            "nbd://h/v",
-            GIB,
-            false,
-            3,
-            List.of("a", "b", "c"),
-            new IoView(4096, 512, 2, 1));
-    local = new OpenPool(Volumes.create(PoolFiles.in(directory), format), () -> List.of(export));
-    token = Token.in(directory);
-    server = start(0);
-    remote = remote();
-  }
-
-  private RestServer start(int port) throws IOException {
-    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
-    return serving(local.lend(), address).start();
-  }
-
-  private RestServer.Builder serving(OpenPool volumes, InetSocketAddress address) {
-    return Api.serving(RestServer.builder(address, token, "test", "0.0"), volumes, directory);
-  }
-
-  private ServerClient client() {
-    return Clients.of(running("test"), token);
-  }
-
-  private StorageSystem remote() {
-    var here =
-        new PoolSystem(
-            "far",
-            DirectoryPool.files(directory),
-            directory.resolve("here"),
-            InstantSource.system(),
-            new Random(1));
-    return Clients.remote(client(), here);
-  }
+class RestServerTest extends RestServerTestBase {
 
   private Outcome apply(Change change) throws StorageFailure {
     return remote.apply(remote.plan(change), io.lumeo.storage.Progress.none());
@@ -134,31 +70,6 @@ class RestServerTest {
 
   private Change volume(String name) throws IOException {
     return new Change.CreateVolume(local.pool().uuid(), name, GIB, new TreeSet<>());
-  }
-
-  private RunningServer running(String instance) {
-    return running(instance, server.address().getPort());
-  }
-
-  private static RunningServer running(String instance, int port) {
-    return new RunningServer(
-        instance,
-        ProcessHandle.current().pid(),
-        "127.0.0.1",
-        port,
-        null,
-        null,
-        null,
-        "0.0",
-        Instant.EPOCH,
-        NetworkNamespace.OWN);
-  }
-
-  @AfterEach
-  void stop() throws IOException {
-    http.close();
-    server.close();
-    local.close();
   }
 
   private HttpResponse<String> send(String method, String path, String body) throws Exception {
@@ -646,13 +557,6 @@ class RestServerTest {
     public void close() {}
   }
 
-  private void serve(OpenPool volumes) throws IOException {
-    server.close();
-    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    server = serving(volumes, address).start();
-    remote = remote();
-  }
-
   private HttpResponse<String> watch(String method, String path, String body) throws Exception {
     return send(
         request(method, path, body)
@@ -761,21 +665,6 @@ class RestServerTest {
     Files.copy(directory.resolve("server.json"), copy.resolve("server.json"));
 
     assertThat(RunningServer.find(copy)).isEmpty();
-  }
-
-  /// The roots of two file systems have the same inode, and so have a folder and its snapshot.
-  @Test
-  void norHasACopyOnAnotherFileSystem(@TempDir Path one, @TempDir Path other) throws Exception {
-    try (var _ = SmallDisk.mount(one, 1);
-        var _ = SmallDisk.mount(other, 1)) {
-      assertThat(Files.getAttribute(other, "unix:ino"))
-          .isEqualTo(Files.getAttribute(one, "unix:ino"));
-      running("test").write(one);
-      Files.copy(one.resolve("server.json"), other.resolve("server.json"));
-
-      assertThat(RunningServer.find(one)).isPresent();
-      assertThat(RunningServer.find(other)).isEmpty();
-    }
   }
 
   /// As one in a container that has the network of the host.

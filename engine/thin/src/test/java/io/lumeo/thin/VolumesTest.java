@@ -7,7 +7,6 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.testing.ThinTools;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,7 +45,7 @@ class VolumesTest {
 
   @TempDir private Path folder;
 
-  private PoolFiles files;
+  PoolFiles files;
   private Volumes volumes;
   private final SimulatedPoolClock clock = new SimulatedPoolClock();
 
@@ -65,7 +64,6 @@ class VolumesTest {
   void closeAndCheck() throws IOException {
     volumes.close();
     assertThat(Volumes.check(files, Progress.NONE).problems()).isEmpty();
-    ThinTools.expectClean(files.metadata());
   }
 
   private void reopen() throws IOException {

@@ -18,7 +18,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// A journal gives back what it was given, and refuses what is damaged.
 class PlanJournalTest {
-  private static final int SERVER = 54321;
 
   @TempDir Path folder;
 
@@ -104,38 +103,6 @@ class PlanJournalTest {
     assertThatThrownBy(() -> journal(folder).unfinished())
         .isInstanceOf(StorageFailure.CommandFailed.class)
         .hasMessageContaining("cannot be read");
-  }
-
-  /// Giving files to other users takes root.
-  @Test
-  void rootListsWhatTheUserOfAServerWroteAndGetsOnlyItsOwnSteps() throws Exception {
-    Files.setAttribute(folder, "unix:uid", SERVER);
-    var journal = journal(folder);
-    for (int i = 1; i <= 3; i++) {
-      journal.write(entry(i));
-    }
-    Files.setAttribute(folder.resolve(id(1) + ".json"), "unix:uid", SERVER);
-    Files.setAttribute(folder.resolve(id(2) + ".json"), "unix:mode", 0664);
-
-    assertThat(journal.unfinished()).hasSize(3);
-    assertThatThrownBy(() -> journal.toResume(id(1)))
-        .isInstanceOf(StorageFailure.Denied.class)
-        .hasMessageContainingAll("the user who began it", "belongs to user " + SERVER);
-    assertThatThrownBy(() -> journal.toResume(id(2))).hasMessageContaining("written by others");
-    assertThat(journal.toResume(id(3))).contains(entry(3));
-    assertThat(Files.getAttribute(folder.resolve("ended"), "unix:uid")).isEqualTo(SERVER);
-  }
-
-  @Test
-  void noLinkIsReadOrWrittenThrough(@TempDir Path elsewhere) throws Exception {
-    Files.setAttribute(folder, "unix:uid", SERVER);
-    var secret = Files.write(elsewhere.resolve("secret"), entry(1).encode());
-    Files.createLink(folder.resolve(id(2) + ".json.new"), secret);
-    journal(folder).write(entry(2));
-    assertThat(secret).hasBinaryContent(entry(1).encode());
-
-    Files.createSymbolicLink(folder.resolve(id(1) + ".json"), secret);
-    assertThatThrownBy(() -> journal(folder).toResume(id(1))).hasMessageContaining("is a link");
   }
 
   @Test

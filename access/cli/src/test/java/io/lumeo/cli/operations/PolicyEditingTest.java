@@ -86,6 +86,7 @@ class PolicyEditingTest {
         folder.resolve("lumeo.yaml"),
         """
         state: %s/state
+        audit: {file: %<s/audit.jsonl}
         hosts: [{name: here, kind: lvm}]
         policies: [{id: mine, schedule: '@daily', %s}]
         """

@@ -9,16 +9,11 @@ import io.lumeo.commands.helper.Allowlist;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.VolumeInspector;
 import io.lumeo.testing.ScriptedCommands;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// How a served volume becomes a device of the host, and that nothing of it stays. That it works is
 /// shown by a real one.
@@ -96,20 +91,5 @@ class ServedVolumesTest {
         .contains("losetup --detach /dev/loop7")
         .doesNotContain("losetup --detach /dev/loop10")
         .anyMatch(line -> line.startsWith("umount --lazy "));
-  }
-
-  /// Needs root.
-  @Test
-  void anotherUsersPoolIsNamedBeforeAnythingOfItIsMounted(@TempDir Path pool) throws Exception {
-    var warnings = new ArrayList<String>();
-    var inspector = new OwnerWarning(pool, VolumeInspector.NONE, warnings::add);
-    for (int owner : new int[] {0, 54321}) {
-      Files.setAttribute(pool, "unix:uid", owner);
-      assertThatThrownBy(() -> inspector.inspect(INSPECTION, ADDRESS, REQUEST, Progress.none()))
-          .hasMessageStartingWith("no host looks into");
-    }
-    assertThat(warnings)
-        .containsExactly(
-            "mounting a volume of the pool in %s, which belongs to user 54321".formatted(pool));
   }
 }

@@ -1,7 +1,6 @@
 package io.lumeo.cli.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.lvm.HostFixture;
@@ -87,21 +86,6 @@ class SystemLocatorTest {
     Files.writeString(folder.resolve("lumeo.yaml"), "hots: []\n");
     assertThat(locator().all(warnings::add)).hasSize(2);
     assertThat(warnings).singleElement().asString().contains("lumeo.yaml:1:1");
-  }
-
-  @Test
-  void aStrangersPoolIsUsedOnlyIfItIsNamed() throws StorageFailure, IOException {
-    lumeo.environment.put("PWD", folder.toString());
-    Files.setAttribute(pool, "unix:uid", 4711);
-
-    assertThatThrownBy(() -> locator().locate("")).hasMessageContaining("only if it is named");
-    var warnings = new ArrayList<String>();
-    assertThat(locator().all(warnings::add)).map(LocatedSystem::prefix).containsExactly("local");
-    assertThat(warnings).hasSize(1);
-    assertThat(nameOf("web9")).isEqualTo("ssh-web9");
-    assertThat(nameOf("", "--dir", pool.toString())).startsWith("pool-");
-    lumeo.environment.put("SUDO_UID", "4711");
-    assertThat(nameOf("")).startsWith("pool-");
   }
 
   @Test

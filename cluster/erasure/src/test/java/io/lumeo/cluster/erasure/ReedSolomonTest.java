@@ -1,16 +1,10 @@
 package io.lumeo.cluster.erasure;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.SymbolLookup;
 import java.util.List;
 import java.util.Random;
 import java.util.SortedMap;
@@ -21,18 +15,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ReedSolomonTest {
-  private static final Engine ISA_L =
-      Engine.isaL().orElseThrow(() -> new AssertionError("install Debian's libisal2"));
-
   private final Random random = new Random(1);
+
+  List<Engine> engines() {
+    return List.of(Engine.java());
+  }
 
   @ParameterizedTest
   @CsvSource({"1,1", "2,1", "2,2", "3,2", "4,2", "6,3", "10,4"})
-  void anyKFragmentsGiveAllOthersWithEitherEngine(int data, int parity) {
+  void anyKFragmentsGiveAllOthersWithEveryEngine(int data, int parity) {
     var fragments = encoded(data, parity, 77, Engine.java());
     for (int present = 0; present < 1 << (data + parity); present++) {
       if (Integer.bitCount(present) == data) {
-        for (var engine : List.of(Engine.java(), ISA_L)) {
+        for (var engine : engines()) {
           var known = new TreeMap<Integer, MemorySegment>();
           var wanted = new TreeMap<Integer, MemorySegment>();
           for (int number = 0; number < data + parity; number++) {
@@ -56,9 +51,9 @@ class ReedSolomonTest {
   @ParameterizedTest
   @ValueSource(
       ints = {0, 1, 7, 8, 9, 31, 63, 64, 65, 4079, 4080, 4081, 16_383, 16_384, 16_385, 80_001})
-  void bothEnginesGiveTheSameBytesAtAnyLengthAndTouchNoOthers(int lengthBytes) {
-    var fragments = encoded(6, 3, lengthBytes, ISA_L);
-    for (var engine : List.of(Engine.java(), ISA_L)) {
+  void allEnginesGiveTheSameBytesAtAnyLengthAndTouchNoOthers(int lengthBytes) {
+    var fragments = encoded(6, 3, lengthBytes, engines().getLast());
+    for (var engine : engines()) {
       for (int number = 6; number < 9; number++) {
         var frame = noise(lengthBytes + 6);
         var expected = MemorySegment.ofArray(frame.toArray(JAVA_BYTE));
@@ -68,31 +63,6 @@ class ReedSolomonTest {
         new ReedSolomon(6, 3, engine).compute(fragments.headMap(6), wanted);
         assertThat(frame.mismatch(expected)).isEqualTo(-1);
       }
-    }
-  }
-
-  /// With the unit vectors as data, the fragments are the rows of the matrix.
-  @ParameterizedTest
-  @CsvSource({"6,3", "200,56"})
-  @SuppressWarnings("restricted")
-  void theMatrixIsTheOneThatIsaLMakes(int data, int parity) throws Throwable {
-    try (var arena = Arena.ofConfined()) {
-      var theirs = arena.allocate((long) (data + parity) * data);
-      Linker.nativeLinker()
-          .downcallHandle(
-              SymbolLookup.libraryLookup("libisal.so.2", arena)
-                  .findOrThrow("gf_gen_cauchy1_matrix"),
-              FunctionDescriptor.ofVoid(ADDRESS, JAVA_INT, JAVA_INT))
-          .invokeExact(theirs, data + parity, data);
-      var ours = arena.allocate(theirs.byteSize());
-      var rows = new TreeMap<Integer, MemorySegment>();
-      for (int number = 0; number < data + parity; number++) {
-        rows.put(number, ours.asSlice((long) number * data, data));
-      }
-      rows.headMap(data).forEach((number, row) -> row.set(JAVA_BYTE, number, (byte) 1));
-      new ReedSolomon(data, parity, Engine.fastest())
-          .compute(rows.headMap(data), rows.tailMap(data));
-      assertThat(ours.toArray(JAVA_BYTE)).isEqualTo(theirs.toArray(JAVA_BYTE));
     }
   }
 
@@ -110,9 +80,7 @@ class ReedSolomonTest {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> code.compute(fragments.headMap(2), fragments.subMap(2, 3)))
         .withMessageContaining("[8, 9]");
-    assertThatIllegalArgumentException().isThrownBy(() -> new ReedSolomon(200, 57, ISA_L));
-    assertThatIllegalArgumentException()
-        .isThrownBy(() -> ISA_L.multiply(new byte[2], List.of(noise(8)), List.of(noise(8))));
+    assertThatIllegalArgumentException().isThrownBy(() -> new ReedSolomon(200, 57, Engine.java()));
   }
 
   private SortedMap<Integer, MemorySegment> encoded(

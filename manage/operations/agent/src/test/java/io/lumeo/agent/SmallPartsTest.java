@@ -247,9 +247,7 @@ class SmallPartsTest {
   void aSignalIsHeard() throws Exception {
     var heard = new AtomicBoolean();
     Signals.on("USR2", () -> heard.set(true));
-    new ProcessBuilder("kill", "-USR2", Long.toString(ProcessHandle.current().pid()))
-        .start()
-        .waitFor();
+    new ProcessBuilder("sh", "-c", "kill -USR2 " + ProcessHandle.current().pid()).start().waitFor();
     await().untilTrue(heard);
     assertThatThrownBy(() -> Signals.on("NONSENSE", () -> heard.set(false)))
         .isInstanceOf(IllegalStateException.class);

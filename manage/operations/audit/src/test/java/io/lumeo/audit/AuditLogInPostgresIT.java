@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /// The same, remembered in PostgreSQL.
-class AuditLogInPostgresIT extends AuditLogTest {
+class AuditLogInPostgresIT extends AuditLogIT {
   private final StateLocation place =
       new PostgresDatabase(
           PostgresAddress.parse(PostgresServer.shared().newDatabase()),

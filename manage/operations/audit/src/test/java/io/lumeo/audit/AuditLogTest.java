@@ -3,7 +3,6 @@ package io.lumeo.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.testing.SmallDisk;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -26,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class AuditLogTest {
-  private static final long NO_ROTATION = 1L << 40;
+  static final long NO_ROTATION = 1L << 40;
 
   @TempDir Path folder;
 
@@ -463,31 +462,7 @@ class AuditLogTest {
     }
   }
 
-  @Test
-  void onAFullDiskOnlyDeletingAndExtendingAreRecorded() throws IOException {
-    try (var disk = SmallDisk.mount(folder, 16);
-        var journal = journal(false, NO_ROTATION)) {
-      change(journal, "volume.create");
-      for (var verb :
-          List.of(
-              "volume.delete", "pool.change", "grow.pool-data", "volume.extend", "trash.purge")) {
-        disk.fill();
-        assertThatThrownBy(() -> change(journal, "volume.create"))
-            .hasMessageContaining("the disk that holds %s is full", folder.resolve("log"));
-        journal.log().begin(Journal.entry("begin." + verb));
-        disk.fill();
-        journal.log().end(List.of(Journal.entry(verb)));
-      }
-      assertThat(journal.log().reserve().isHalfSpent()).isFalse();
-
-      disk.free();
-      change(journal, "volume.create");
-      assertThat(folder.resolve("log/audit.reserve")).hasSize(8 << 20);
-      assertThat(journal.verify()).isEqualTo(new Verification.Intact(14, 0, 0));
-    }
-  }
-
-  private static void change(Journal journal, String verb) throws IOException {
+  static void change(Journal journal, String verb) throws IOException {
     journal.log().begin(Journal.entry("begin." + verb));
     journal.log().end(List.of(Journal.entry(verb)));
   }

@@ -1,0 +1,56 @@
+package io.lumeo.cli.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/// Locating another user's pool. Needs root.
+class SystemLocatorIT {
+  @TempDir Path folder;
+
+  private HostFixture lumeo;
+  private Path pool;
+
+  @BeforeEach
+  void make() {
+    lumeo = new HostFixture(folder, HostFixture.example());
+    pool = folder.resolve("lumeo-data");
+    lumeo.ok("pool create --data-size 32M --dir " + pool);
+    lumeo.ok("volume create photos 8M --dir " + pool);
+  }
+
+  private SystemLocator locator(String... words) {
+    return new SystemLocator(
+        lumeo.surroundings(), CommandLine.populateCommand(new SystemOptions(), words));
+  }
+
+  private String nameOf(String system, String... words) throws StorageFailure, IOException {
+    return locator(words).locate(system).configured().setup().name();
+  }
+
+  @Test
+  void aStrangersPoolIsUsedOnlyIfItIsNamed() throws StorageFailure, IOException {
+    lumeo.environment.put("PWD", folder.toString());
+    Files.setAttribute(pool, "unix:uid", 4711);
+
+    assertThatThrownBy(() -> locator().locate("")).hasMessageContaining("only if it is named");
+    var warnings = new ArrayList<String>();
+    assertThat(locator().all(warnings::add)).map(LocatedSystem::prefix).containsExactly("local");
+    assertThat(warnings).hasSize(1);
+    assertThat(nameOf("web9")).isEqualTo("ssh-web9");
+    assertThat(nameOf("", "--dir", pool.toString())).startsWith("pool-");
+    lumeo.environment.put("SUDO_UID", "4711");
+    assertThat(nameOf("")).startsWith("pool-");
+  }
+}

@@ -1,0 +1,29 @@
+package io.lumeo.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.rest.client.RunningServer;
+import io.lumeo.testing.SmallDisk;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A server's directory that was copied to another file system. Needs root.
+class RestServerIT extends RestServerTestBase {
+
+  /// The roots of two file systems have the same inode, and so have a folder and its snapshot.
+  @Test
+  void norHasACopyOnAnotherFileSystem(@TempDir Path one, @TempDir Path other) throws Exception {
+    try (var _ = SmallDisk.mount(one, 1);
+        var _ = SmallDisk.mount(other, 1)) {
+      assertThat(Files.getAttribute(other, "unix:ino"))
+          .isEqualTo(Files.getAttribute(one, "unix:ino"));
+      running("test").write(one);
+      Files.copy(one.resolve("server.json"), other.resolve("server.json"));
+
+      assertThat(RunningServer.find(one)).isPresent();
+      assertThat(RunningServer.find(other)).isEmpty();
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package io.lumeo.rest;
+
+import io.lumeo.pools.ExportView;
+import io.lumeo.pools.IoView;
+import io.lumeo.pools.OpenPool;
+import io.lumeo.pools.PoolSystem;
+import io.lumeo.rest.client.Clients;
+import io.lumeo.rest.client.DirectoryPool;
+import io.lumeo.rest.client.RunningServer;
+import io.lumeo.rest.client.ServerClient;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.Volumes;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.http.HttpClient;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Set-up shared by [RestServerTest] and [RestServerIT].
+abstract class RestServerTestBase {
+  static final long GIB = 1L << 30;
+
+  @TempDir Path directory;
+
+  final HttpClient http = HttpClient.newHttpClient();
+  OpenPool local;
+  Token token;
+  RestServer server;
+  StorageSystem remote;
+
+  @BeforeEach
+  void serve() throws IOException {
+    var format = new Volumes.Format(64 << 10, GIB, 0, PoolOptions.DEFAULT);
+    var export =
+        new ExportView(
+            "v",
+            "nbd+unix:///v?socket=s",
+            "nbd://h/v",
+            GIB,
+            false,
+            3,
+            List.of("a", "b", "c"),
+            new IoView(4096, 512, 2, 1));
+    local = new OpenPool(Volumes.create(PoolFiles.in(directory), format), () -> List.of(export));
+    token = Token.in(directory);
+    server = start(0);
+    remote = remote();
+  }
+
+  RestServer start(int port) throws IOException {
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+    return serving(local.lend(), address).start();
+  }
+
+  RestServer.Builder serving(OpenPool volumes, InetSocketAddress address) {
+    return Api.serving(RestServer.builder(address, token, "test", "0.0"), volumes, directory);
+  }
+
+  ServerClient client() {
+    return Clients.of(running("test"), token);
+  }
+
+  StorageSystem remote() {
+    var here =
+        new PoolSystem(
+            "far",
+            DirectoryPool.files(directory),
+            directory.resolve("here"),
+            InstantSource.system(),
+            new Random(1));
+    return Clients.remote(client(), here);
+  }
+
+  RunningServer running(String instance) {
+    return running(instance, server.address().getPort());
+  }
+
+  static RunningServer running(String instance, int port) {
+    return new RunningServer(
+        instance,
+        ProcessHandle.current().pid(),
+        "127.0.0.1",
+        port,
+        null,
+        null,
+        null,
+        "0.0",
+        Instant.EPOCH,
+        NetworkNamespace.OWN);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    http.close();
+    server.close();
+    local.close();
+  }
+
+  void serve(OpenPool volumes) throws IOException {
+    server.close();
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    server = serving(volumes, address).start();
+    remote = remote();
+  }
+}

@@ -1,0 +1,37 @@
+package io.lumeo.audit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.testing.SmallDisk;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// Adds the case that needs root.
+class AuditLogIT extends AuditLogTest {
+
+  @Test
+  void onAFullDiskOnlyDeletingAndExtendingAreRecorded() throws IOException {
+    try (var disk = SmallDisk.mount(folder, 16);
+        var journal = journal(false, NO_ROTATION)) {
+      change(journal, "volume.create");
+      for (var verb :
+          List.of(
+              "volume.delete", "pool.change", "grow.pool-data", "volume.extend", "trash.purge")) {
+        disk.fill();
+        assertThatThrownBy(() -> change(journal, "volume.create"))
+            .hasMessageContaining("the disk that holds %s is full", folder.resolve("log"));
+        journal.log().begin(Journal.entry("begin." + verb));
+        disk.fill();
+        journal.log().end(List.of(Journal.entry(verb)));
+      }
+      assertThat(journal.log().reserve().isHalfSpent()).isFalse();
+
+      disk.free();
+      change(journal, "volume.create");
+      assertThat(folder.resolve("log/audit.reserve")).hasSize(8 << 20);
+      assertThat(journal.verify()).isEqualTo(new Verification.Intact(14, 0, 0));
+    }
+  }
+}
