@@ -18,6 +18,7 @@
 
   <!-- The folder listing is the architecture: see ARCHITECTURE.md. -->
   <modules>
+    <module>base/problem</module>
     <module>engine/block</module>
     <module>manage/commands</module>
     <module>manage/storage</module>
@@ -319,6 +320,11 @@
         <groupId>org.openjdk.jmh</groupId>
         <artifactId>jmh-core</artifactId>
         <version>${jmh.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>problem</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.lumeo</groupId>

@@ -15,4 +15,10 @@
     <tests.compiler>${second.compiler}</tests.compiler>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>
+  <dependencies>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>problem</artifactId>
+    </dependency>
+  </dependencies>
 </project>

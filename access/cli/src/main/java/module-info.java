@@ -46,4 +46,7 @@ module io.lumeo.cli {
       info.picocli;
   opens io.lumeo.cli.storage to
       info.picocli;
+
+  provides io.lumeo.problem.CommandFormatter with
+      io.lumeo.cli.CliCommandFormatter;
 }

@@ -11,7 +11,7 @@ import { OverviewPage } from './pages/overview.tsx';
 import { ChangePassword } from './pages/password.tsx';
 import { PoliciesPage, PolicyPage } from './pages/policies.tsx';
 import { PoolPage, PoolsPage } from './pages/pools.tsx';
-import { ReportsPage, TranslatedReport } from './pages/reports.tsx';
+import { ReportsPage } from './pages/reports.tsx';
 import { SettingsPage } from './pages/settings.tsx';
 import { TasksPage } from './pages/tasks.tsx';
 import { TrashPage } from './pages/trash.tsx';
@@ -26,7 +26,7 @@ import { SessionGate, useSession } from './session.tsx';
 import { chooseLanguage, chooseLight, useLanguage, useLight } from './settings.ts';
 import { Mark, SignIn } from './sign-in.tsx';
 import type { Words } from './words/index.ts';
-import { loadCatalog, useWords } from './words/index.ts';
+import { useWords } from './words/index.ts';
 
 export function Console() {
   return (
@@ -57,7 +57,7 @@ const PAGES: Record<keyof Words['pages'] | 'clusters', (rest: string[]) => React
   trash: () => <TrashPage />,
   policies: ([id]) => (id === undefined ? <PoliciesPage /> : <PolicyPage key={id} id={id} />),
   tasks: () => <TasksPage />,
-  reports: ([id]) => (id ? <TranslatedReport id={id} /> : <ReportsPage />),
+  reports: () => <ReportsPage />,
   audit: () => <AuditPage />,
   settings: ([part]) => <SettingsPage part={part} />,
 };
@@ -167,7 +167,6 @@ function Person() {
   const { session, leave } = useSession();
   const language = useLanguage();
   const light = useLight();
-  const switchTo = (next: typeof language): void => void loadCatalog(next).finally(() => chooseLanguage(next));
   return (
     <div className="person">
       <div className="choices">
@@ -176,7 +175,7 @@ function Person() {
           <option value="light">{t.settings.lights.light}</option>
           <option value="dark">{t.settings.lights.dark}</option>
         </select>
-        <select aria-label={t.settings.language} value={language} onChange={(event) => switchTo(event.target.value as typeof language)}>
+        <select aria-label={t.settings.language} value={language} onChange={(event) => chooseLanguage(event.target.value as typeof language)}>
           <option value="en">English</option>
           <option value="zh-CN">简体中文</option>
         </select>

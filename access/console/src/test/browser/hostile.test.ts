@@ -47,7 +47,7 @@ test('what people can write anywhere stays text on every page and in reports', a
 /** Fields that hold words of people, or of the systems that are looked after. */
 const WORDS = new Set(
   `actor author basis by command commands comment detail health healthReason held matchers message next object path
-  problem reason reasons rule summary tags title verb via volumes where`.split(/\s+/),
+  problem reason reasons rule summary tags text title verb via volumes where`.split(/\s+/),
 );
 
 /** The same answer from a server that lets everything through. */

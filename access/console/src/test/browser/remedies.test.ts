@@ -96,7 +96,7 @@ test('every alert of the demonstration data goes away by its own buttons', async
   for (let [alert] = await unresolved(); alert; [alert] = await unresolved()) {
     const [remedy] = alert.remedies;
     if (remedy) {
-      expect(pressed.push(remedy.action), alert.summary).toBeLessThanOrEqual(MOST_REMEDIES);
+      expect(pressed.push(remedy.action), alert.problem.title).toBeLessThanOrEqual(MOST_REMEDIES);
       await apply(visit, alert, remedy);
     } else {
       // It loses its remedies a moment before it ends.

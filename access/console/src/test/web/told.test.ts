@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { adviceOf, commandIn } from '../../main/web/alert-text.ts';
+import { adviceOf } from '../../main/web/alert-text.ts';
 import type { Alert } from '../../main/web/api/model.ts';
 import { deed, named } from '../../main/web/deeds.ts';
 import { en } from '../../main/web/words/en.ts';
@@ -13,9 +13,17 @@ const ALERT: Alert = {
   system: 'db1',
   subject: null,
   object: 'vg0/before',
-  summary: 'Snapshot vg0/before on db1 has used 71.2 % of its store',
   detail: 'At 100 % the snapshot becomes invalid. Why: many writes.',
-  next: ['lvextend -L +1G vg0/before', 'Or remove it if it is no longer needed.'],
+  problem: {
+    code: 'snapshot-full',
+    arguments: {},
+    title: 'Snapshot vg0/before on db1 has used 71.2 % of its store',
+    detail: 'many writes',
+    remedies: [
+      { text: 'lvextend -L +1G vg0/before', command: 'lvextend -L +1G vg0/before' },
+      { text: 'Or remove it if it is no longer needed.', command: '' },
+    ],
+  },
   remedies: [],
   since: '2026-12-20T08:00:00Z',
   silencedBy: null,
@@ -25,17 +33,7 @@ const ALERT: Alert = {
 
 test('the command of a remedy is not repeated among the advice', () => {
   const remedy = { id: '1', action: 'extend', change: null, volume: null, sizeBytes: 1, policy: null, command: 'lvextend -L +1G vg0/before' } as const;
-  expect(adviceOf({ ...ALERT, remedies: [remedy] })).toEqual(['Or remove it if it is no longer needed.']);
-});
-
-test('a command is told from a sentence', () => {
-  expect(commandIn('df -h /home')).toEqual({ sentence: '', command: 'df -h /home' });
-  expect(commandIn('Extend it at once: lvextend -L +1G vg0/before')).toEqual({
-    sentence: 'Extend it at once: ',
-    command: 'lvextend -L +1G vg0/before',
-  });
-  expect(commandIn('A snapshot that is mounted cannot be removed: unmount it, and the next run removes it.')).toBeNull();
-  expect(commandIn('It cannot be mended now: group vg0 is exported.')).toBeNull();
+  expect(adviceOf({ ...ALERT, remedies: [remedy] }).map(({ text }) => text)).toEqual(['Or remove it if it is no longer needed.']);
 });
 
 test('what was done is said in words, and of what by its name', () => {

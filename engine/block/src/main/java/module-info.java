@@ -4,6 +4,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 @SuppressWarnings("module") // those that it exports to are compiled later
 module io.lumeo.block {
+  requires transitive io.lumeo.problem;
   requires static transitive org.jspecify;
 
   exports io.lumeo.block;

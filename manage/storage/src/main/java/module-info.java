@@ -5,6 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.storage {
   requires io.lumeo.block;
   requires tools.jackson.core;
+  requires transitive io.lumeo.problem;
   requires static transitive org.jspecify;
 
   exports io.lumeo.storage;

@@ -1,4 +1,4 @@
-import type { Role } from './model.ts';
+import type { ProblemView, Role } from './model.ts';
 
 /** What the server answers for the capabilities `nodes` and `explain`. Sizes are in bytes, over all replicas. */
 
@@ -34,8 +34,8 @@ export interface Cluster {
   /** No master has a majority, so all of this may be old. */
   stale: boolean;
   /** The most urgent first, each with what to do. */
-  attention: string[];
-  notes: string[];
+  problems: ProblemView[];
+  notes: ProblemView[];
   health: string;
   healthReason: string;
   /** In bytes of client data. */

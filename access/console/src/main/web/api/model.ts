@@ -75,7 +75,7 @@ export interface Task {
   startedAt: string;
   endedAt: string | null;
   by: string;
-  problem: { type: string; title: string; status: number; detail: string } | null;
+  problem: { code: string; title: string; status: number; detail: string } | null;
   result: unknown;
 }
 
@@ -224,6 +224,7 @@ export interface Plan {
   sequence: number;
   steps: { title: string; arguments: string[]; undo: string[] }[];
   expected: string[];
+  warnings: string[];
   notes: string[];
   loss: string | null;
 }
@@ -287,7 +288,24 @@ export interface RunLine {
   reason: string | null;
 }
 
+/** Something that is wrong. `title` and `detail` are English; other languages use the code and the arguments. */
+export interface ProblemView {
+  code: string;
+  arguments: Record<string, string>;
+  title: string;
+  detail: string;
+  remedies: RemedyStep[];
+}
+
+export interface RemedyStep {
+  /** The whole instruction, including the command. */
+  text: string;
+  /** Empty if there is none. */
+  command: string;
+}
+
 export interface Alert {
+  problem: ProblemView;
   id: string;
   rule: string;
   state: 'pending' | 'firing' | 'resolved';
@@ -298,9 +316,7 @@ export interface Alert {
   /** The uuid of the pool or volume that it is about. */
   subject: string | null;
   object: string;
-  summary: string;
   detail: string;
-  next: string[];
   remedies: Remedy[];
   since: string;
   silencedBy: string | null;

@@ -4,18 +4,21 @@ import type { Task } from './model.ts';
 export class Problem extends Error {
   readonly status: number;
   readonly title: string;
+  /** Empty if something other than the server answered. */
+  readonly code: string;
 
-  constructor(status: number, title: string, detail: string) {
+  constructor(status: number, title: string, detail: string, code = '') {
     super(detail);
     this.name = 'Problem';
     this.status = status;
     this.title = title;
+    this.code = code;
   }
 }
 
 /** The failure of a task, as that of a request. */
-export function problemOf({ status, title, detail }: NonNullable<Task['problem']>): Problem {
-  return new Problem(status, title, detail);
+export function problemOf({ status, title, detail, code }: NonNullable<Task['problem']>): Problem {
+  return new Problem(status, title, detail, code);
 }
 
 /** The server could not be asked at all. */
@@ -117,8 +120,8 @@ async function send(method: string, path: string, body: unknown, options: Option
 async function problem(response: Response): Promise<Problem> {
   const text = await response.text();
   try {
-    const { title, detail } = JSON.parse(text) as { title?: string; detail?: string };
-    return new Problem(response.status, title ?? response.statusText, detail ?? text);
+    const { title, detail, code } = JSON.parse(text) as { title?: string; detail?: string; code?: string };
+    return new Problem(response.status, title ?? response.statusText, detail ?? text, code);
   } catch {
     // Something before the server answered, such as a proxy: what it said is all there is to show.
     return new Problem(response.status, response.statusText, text.slice(0, 300));

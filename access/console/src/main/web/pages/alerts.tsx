@@ -1,7 +1,7 @@
 import { useState } from 'react';
-import { adviceOf, commandIn, withLocalTimes } from '../alert-text.ts';
+import { adviceOf, withLocalTimes } from '../alert-text.ts';
 import { refresh, useResource } from '../api/live.ts';
-import type { Alert, Remedy, Silence } from '../api/model.ts';
+import type { Alert, Remedy, RemedyStep, Silence } from '../api/model.ts';
 import { change } from '../api/request.ts';
 import { bytes } from '../format.ts';
 import { Action } from '../parts/action.tsx';
@@ -13,6 +13,7 @@ import { Command, State, TONES, Time } from '../parts/small.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import { find, useStorage } from '../storage.ts';
+import { titleOf, translated } from '../problem-text.ts';
 import { useWords } from '../words/index.ts';
 
 const RANK = { critical: 0, warning: 1, info: 2 };
@@ -78,8 +79,9 @@ export function Alerts({ alerts }: { alerts: Alert[] }) {
 }
 
 function AlertItem({ alert }: { alert: Alert }) {
-  const { t, language, say } = useWords();
-  const title = say(alert.summary);
+  const { t, language } = useWords();
+  const title = titleOf(alert.problem, language);
+  const meaning = translated(alert.problem.code, 'meaning', {}, language);
   const isOver = alert.state === 'resolved';
   const remarks = [alert.state !== 'firing' && t.alerts.states[alert.state], alert.silencedBy && t.alerts.silenced].filter(Boolean);
   return (
@@ -88,7 +90,8 @@ function AlertItem({ alert }: { alert: Alert }) {
       <div>
         <strong>{title}</strong>
         {remarks.length > 0 && ` · ${remarks.join(' · ')}`}
-        <p>{withLocalTimes(say(alert.detail), language)}</p>
+        <p>{meaning ?? withLocalTimes(alert.detail, language)}</p>
+        {meaning && alert.problem.detail && <p lang="en">{withLocalTimes(alert.problem.detail, language)}</p>}
         {!isOver && (
           <ul className="steps">
             {alert.remedies.map((remedy, place) => (
@@ -96,7 +99,7 @@ function AlertItem({ alert }: { alert: Alert }) {
               <RemedyItem key={`${remedy.change} ${remedy.volume}`} alert={alert} remedy={remedy} isBest={place === 0} />
             ))}
             {adviceOf(alert).map((step) => (
-              <Step key={step} text={step} />
+              <Step key={step.text} {...step} />
             ))}
           </ul>
         )}
@@ -145,13 +148,12 @@ function RemedyItem({ alert, remedy, isBest }: { alert: Alert; remedy: Remedy; i
 }
 
 /** Advice that no button carries out: a sentence, a command, or both. */
-function Step({ text }: { text: string }) {
-  const { say } = useWords();
-  const found = commandIn(text);
+function Step({ text, command }: RemedyStep) {
+  const endsWithCommand = command !== '' && text.endsWith(command);
   return (
-    <li>
-      {say(found?.sentence ?? text)}
-      {found && <Command text={found.command} />}
+    <li lang="en">
+      {endsWithCommand ? text.slice(0, -command.length) : text}
+      {endsWithCommand && <Command text={command} />}
     </li>
   );
 }
@@ -159,7 +161,7 @@ function Step({ text }: { text: string }) {
 const HOURS = [1, 4, 24, 72, 168];
 
 function SilenceAlert({ alert, onClose }: Closing & { alert: Alert }) {
-  const { t, say } = useWords();
+  const { t, language } = useWords();
   const [hours, setHours] = useState(4);
   const [comment, setComment] = useState('');
   return (
@@ -175,7 +177,7 @@ function SilenceAlert({ alert, onClose }: Closing & { alert: Alert }) {
       }}
     >
       <p>
-        <strong>{say(alert.summary)}</strong>
+        <strong>{titleOf(alert.problem, language)}</strong>
       </p>
       <p>{t.alerts.silenceAbout}</p>
       <Choice label={t.alerts.howLong} value={hours} onChange={setHours} of={HOURS.map((each) => [each, each < 48 ? t.hours(each) : t.days(each / 24)])} />

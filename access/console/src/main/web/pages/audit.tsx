@@ -19,7 +19,7 @@ interface Verdict {
 }
 
 export function AuditPage() {
-  const { t, language, say } = useWords();
+  const { t, language } = useWords();
   const [text, setText] = useState('');
   const [query, setQuery] = useState('');
   const [verdict, setVerdict] = useState<Verdict | null>(null);
@@ -37,7 +37,7 @@ export function AuditPage() {
           <State tone={verdict.valid ? 'good' : 'critical'}>
             {verdict.valid ? t.audit.valid : t.audit.broken}
           </State>{' '}
-          {verdict.problem ? say(verdict.problem) : t.audit.validAbout(count(verdict.entries, language))}
+          {verdict.problem ? verdict.problem : t.audit.validAbout(count(verdict.entries, language))}
           {verdict.withoutOutcome.length > 0 &&
             ` ${t.audit.withoutOutcome(verdict.withoutOutcome.map((line) => line.sequence).join(', '))}`}
         </p>
@@ -83,7 +83,7 @@ function Records({ query, newest }: { query: string; newest: AuditRecord[] }) {
 }
 
 function Record({ record }: { record: AuditRecord }) {
-  const { t, language, say } = useWords();
+  const { t, language } = useWords();
   return (
     <li>
       <details>
@@ -92,7 +92,7 @@ function Record({ record }: { record: AuditRecord }) {
           <span className="actor">{record.actor}</span>
           <span>
             <strong>{deed(record.verb, t)}</strong> {named(record.object)}
-            {record.reason && <small>{say(record.reason)}</small>}
+            {record.reason && <small lang="en">{record.reason}</small>}
           </span>
           <span className={`result ${record.result}`}>{t.results[record.result] ?? record.result}</span>
         </summary>
@@ -103,7 +103,7 @@ function Record({ record }: { record: AuditRecord }) {
           <Fact name={t.audit.via}>{record.via}</Fact>
           <div>
             <dt>{t.audit.reason}</dt>
-            <dd>{say(record.reason || '–')}</dd>
+            <dd lang="en">{record.reason || '–'}</dd>
           </div>
         </Facts>
         <div className="two">

@@ -51,8 +51,7 @@ export function CreateVolume({ onClose }: Closing) {
 }
 
 function OptionField({ option, value, onChange }: { option: VolumeOption; value: string; onChange: (value: string) => void }) {
-  const { say } = useWords();
-  const label = say(option.description);
+  const label = option.description;
   if (option.choices.join() === 'false,true') {
     return <Check label={label} value={value === 'true'} onChange={(isOn) => onChange(String(isOn))} />;
   }

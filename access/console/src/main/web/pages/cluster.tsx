@@ -16,6 +16,7 @@ import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import { statusOf } from '../status.ts';
 import { at, useStorage } from '../storage.ts';
+import { lineOf } from '../problem-text.ts';
 import { useWords } from '../words/index.ts';
 import { Alerts, useActiveAlerts } from './alerts.tsx';
 import { Nodes } from './nodes.tsx';
@@ -67,7 +68,7 @@ function ClusterStatus({ system }: { system: string }) {
     <Loaded of={state}>
       {(cluster) => (
         <>
-          <Attention cluster={cluster} alerts={alerts} />
+          <Problems cluster={cluster} alerts={alerts} />
           <div className="two">
             <Space cluster={cluster} thresholds={thresholds} />
             <Healing system={system} cluster={cluster} />
@@ -86,23 +87,23 @@ function ClusterStatus({ system }: { system: string }) {
 }
 
 /** The alerts, and what the masters say at this moment: a trouble has to last some minutes to become an alert. */
-function Attention({ cluster: { attention, notes, health, healthReason, stale }, alerts }: Pick<Of, 'cluster'> & { alerts: Alert[] }) {
-  const { t, say } = useWords();
-  const [first, ...others] = attention.length > 0 || health === 'ok' ? attention : [healthReason];
+function Problems({ cluster: { problems, notes, health, healthReason, stale }, alerts }: Pick<Of, 'cluster'> & { alerts: Alert[] }) {
+  const { t, language } = useWords();
+  const [first, ...others] = problems.length > 0 || health === 'ok' ? problems.map((each) => lineOf(each, language)) : [healthReason];
   return (
     <Section title={t.overview.needs}>
       {alerts.length > 0 && <Alerts alerts={alerts} />}
       {first !== undefined && (
         <div className="failure" role="status">
-          <strong>{say(first)}</strong>
+          <strong>{first}</strong>
           {others.map((each) => (
-            <p key={each}>{say(each)}</p>
+            <p key={each}>{each}</p>
           ))}
         </div>
       )}
       {notes.map((note) => (
-        <p key={note} className="hint">
-          {say(note)}
+        <p key={note.title} className="hint">
+          {lineOf(note, language)}
         </p>
       ))}
       {(stale || (first === undefined && statusOf(alerts) === 'ok')) && (
@@ -140,7 +141,7 @@ function Space({ cluster: { space, usable }, thresholds }: Pick<Of, 'cluster'> &
 }
 
 function Healing({ system, cluster }: Of) {
-  const { t, say, language } = useWords();
+  const { t, language } = useWords();
   const { may } = useSession();
   const { healing, rebalancing, repairBytesPerSecond } = cluster;
   const path = at(system, 'cluster');
@@ -161,7 +162,7 @@ function Healing({ system, cluster }: Of) {
           </Line>
         ))}
         {healing.waiting.map(({ extents, reason }) => (
-          <Line key={reason} title={t.cluster.waiting(count(extents, language))} about={say(reason)}>
+          <Line key={reason} title={t.cluster.waiting(count(extents, language))} about={reason}>
             {null}
           </Line>
         ))}

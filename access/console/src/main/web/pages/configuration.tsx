@@ -12,7 +12,7 @@ import { useWords } from '../words/index.ts';
 
 /** The file that everything follows: its text, checked while one types, and all that it ever was. */
 export function ConfigurationPart() {
-  const { t, say } = useWords();
+  const { t } = useWords();
   const { may } = useSession();
   const configuration = useResource<Configuration>('/configuration');
   const versions = useResource<ConfigurationVersion[]>('/configuration/versions');
@@ -27,7 +27,7 @@ export function ConfigurationPart() {
       <Section title={t.settings.history}>
         <Lines of={versions} empty={<Empty title={t.settings.noHistory} />}>
           {(version) => (
-            <Line key={version.number} title={`${version.number}. ${say(version.comment ?? '–')}`} about={version.author}>
+            <Line key={version.number} title={`${version.number}. ${version.comment ?? '–'}`} about={version.author}>
               <Time at={version.at} />
               <Opener label={t.settings.difference} of={String(version.number)} dialog={(onClose) => <Version version={version} latest={latest} onClose={onClose} />} />
             </Line>
@@ -39,7 +39,7 @@ export function ConfigurationPart() {
 }
 
 function Editor({ text: saved, isReadOnly }: { text: string; isReadOnly: boolean }) {
-  const { t, say } = useWords();
+  const { t } = useWords();
   const [text, setText] = useState(saved);
   const { answer = [], problem } = useAnswer<Mistake[]>('POST', text === saved ? null : '/configuration/check', { text });
   const mistakes = text === saved ? [] : answer;
@@ -72,7 +72,7 @@ function Editor({ text: saved, isReadOnly }: { text: string; isReadOnly: boolean
             <button type="button" className="plain" onClick={() => show(mistake)}>
               {t.settings.line(mistake.line)}
             </button>{' '}
-            {say(mistake.message)}
+            {mistake.message}
           </li>
         ))}
       </ul>

@@ -97,13 +97,13 @@ export function EffectOf({ volume, actions }: Of & { actions: Effect['action'][]
 }
 
 function EffectLine({ effect: { action, atOnceBytes, settledBytes, firstWriteBytes, refusal } }: { effect: Effect }) {
-  const { t, say } = useWords();
+  const { t } = useWords();
   const sentences = [
     atOnceBytes === settledBytes ? settledBytes !== 0 && t.costs.atOnce : t.costs.later(difference(atOnceBytes)),
     firstWriteBytes !== 0 && t.costs.whenWritten(difference(firstWriteBytes)),
   ];
   return (
-    <Line title={t.costs.actions[action]} about={refusal === null ? sentences.filter(Boolean).join(' ') : say(refusal)}>
+    <Line title={t.costs.actions[action]} about={refusal === null ? sentences.filter(Boolean).join(' ') : refusal}>
       <strong>{refusal === null ? difference(settledBytes) : t.costs.refused}</strong>
     </Line>
   );

@@ -23,12 +23,12 @@ export function HostsPage() {
 }
 
 export function Systems() {
-  const { t, say } = useWords();
+  const { t } = useWords();
   const systems = usePolled<System[]>('/systems');
   const columns: Column<System>[] = [
     { key: 'state', title: t.state, show: (each) => <SystemStatus system={each} />, by: byStatus },
     { key: 'name', title: t.name, show: (each) => each.name, by: (each) => each.name },
-    { key: 'where', title: t.hosts.where, show: (each) => say(each.where), isExtra: true },
+    { key: 'where', title: t.hosts.where, show: (each) => each.where, isExtra: true },
     { key: 'free', title: t.free, show: known((each) => bytes(each.freeBytes)), by: (each) => each.freeBytes, isNumber: true },
     { key: 'size', title: t.size, show: known((each) => bytes(each.sizeBytes)), by: (each) => each.sizeBytes, isNumber: true, isExtra: true },
     { key: 'volumes', title: t.pages.volumes, show: known((each) => each.volumes), by: (each) => each.volumes, isNumber: true, isExtra: true },
@@ -80,18 +80,18 @@ export function HostPage({ name }: { name: string }) {
 }
 
 function Details({ system }: { system: System }) {
-  const { t, say } = useWords();
+  const { t } = useWords();
   return (
     <>
       {system.problem && (
         <div className="failure" role="alert">
           <strong>{t.hosts.unanswered(system.name)}</strong>
-          <p>{say(system.problem)}</p>
+          <p lang="en">{system.problem}</p>
         </div>
       )}
       <AlertsOf system={system.name} />
       <Facts>
-        <Fact name={t.hosts.where}>{say(system.where)}</Fact>
+        <Fact name={t.hosts.where}><span lang="en">{system.where}</span></Fact>
         <Fact name={t.hosts.lookedAt}>
           <Time at={system.lookedAt} none={t.never} />
         </Fact>

@@ -18,7 +18,7 @@ const RESULTS: Record<string, Tone> = { done: 'good', refused: 'warning', failed
 
 /** Why a snapshot stays, who wants it to, and whether it can be read. */
 export function Keeping({ snapshot }: { snapshot: Located<Volume> }) {
-  const { t, say } = useWords();
+  const { t } = useWords();
   const { may } = useSession();
   const [line, setLine] = useState<RunLine | null>(null);
   const act = async (method: 'POST' | 'DELETE', path: string, body?: unknown): Promise<void> => {
@@ -37,7 +37,7 @@ export function Keeping({ snapshot }: { snapshot: Located<Volume> }) {
       {line && (
         <p className="calm" role="status">
           <State tone={RESULTS[line.result] ?? 'quiet'}>{t.results[line.result] ?? line.result}</State>{' '}
-          {say(line.reason ?? '')}
+          {line.reason ?? ''}
         </p>
       )}
       <Facts>

@@ -133,7 +133,7 @@ function Cancel({ migration, name, onClose }: EndProps) {
 }
 
 function Moved({ moved }: { moved: MovedVolume }) {
-  const { t, say } = useWords();
+  const { t } = useWords();
   const link = moved.system !== null && <Link href={to('volumes', moved.system, moved.uuid)}>{t.migration.showNew}</Link>;
   return (
     <Section title={t.migration.moved} about={t.migration.movedAbout} actions={link}>
@@ -148,8 +148,8 @@ function Moved({ moved }: { moved: MovedVolume }) {
         )}
       </Facts>
       {moved.notes.map((note) => (
-        <p key={note} className="hint">
-          {say(note)}
+        <p key={note} className="hint" lang="en">
+          {note}
         </p>
       ))}
     </Section>

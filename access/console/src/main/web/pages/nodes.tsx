@@ -45,7 +45,7 @@ export function Nodes({ title, system, nodes, ...judged }: Judged & { title: str
 }
 
 function NodeLine({ node, path, alerts, thresholds }: Of & Judged) {
-  const { t, say, language } = useWords();
+  const { t, language } = useWords();
   const { name, state, mode, space } = node;
   const isAway = mode === 'maintenance' || mode === 'decommissioning';
   const status = statusOf(aboutNode(alerts, name));
@@ -71,7 +71,7 @@ function NodeLine({ node, path, alerts, thresholds }: Of & Judged) {
           {node.asyncWal && <p className="mistake">{t.cluster.asyncWal}</p>}
           {node.disks.map((disk) => (
             <p key={disk.name} className={disk.failure === null ? undefined : 'mistake'}>
-              {disk.failure === null ? t.cluster.disk(disk.name, bytes(disk.usedBytes), bytes(disk.capacityBytes)) : t.cluster.failedDisk(disk.name, say(disk.failure))}
+              {disk.failure === null ? t.cluster.disk(disk.name, bytes(disk.usedBytes), bytes(disk.capacityBytes)) : t.cluster.failedDisk(disk.name, disk.failure)}
             </p>
           ))}
         </div>

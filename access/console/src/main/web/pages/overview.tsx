@@ -53,7 +53,7 @@ export function OverviewPage() {
 const MANY = 6;
 
 function Needs({ overview: { needs, status } }: { overview: Overview }) {
-  const { t, language, say } = useWords();
+  const { t, language } = useWords();
   const [isUnfolded, setUnfolded] = useState(false);
   const alerts = needs.flatMap(({ alert }) => alert ?? []);
   if (needs.length === 0) {
@@ -77,8 +77,8 @@ function Needs({ overview: { needs, status } }: { overview: Overview }) {
               <li key={title} className={severity}>
                 <State tone={TONES[severity]}>{t.severities[severity]}</State>
                 <div>
-                  <strong>{say(title)}</strong>
-                  <p>{say(detail)}</p>
+                  <strong lang="en">{title}</strong>
+                  <p lang="en">{detail}</p>
                   {command && <Command text={command} />}
                 </div>
                 <div className="where">

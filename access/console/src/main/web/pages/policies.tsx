@@ -19,7 +19,6 @@ import { go, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import { statusOf } from '../status.ts';
 import type { Located } from '../storage.ts';
-import type { Words } from '../words/index.ts';
 import { useWords } from '../words/index.ts';
 import { Alerts, useActiveAlerts } from './alerts.tsx';
 
@@ -63,10 +62,10 @@ function PolicyStatus({ policy }: { policy: Policy }) {
 const RESULTS: Record<string, Tone> = { succeeded: 'good', done: 'good', failed: 'critical' };
 
 function LastRun({ policy }: { policy: Policy }) {
-  const { t, say } = useWords();
+  const { t } = useWords();
   const run = policy.lastRun;
   return run ? (
-    <span title={say(run.reason ?? '')}>
+    <span title={run.reason ?? ''}>
       <State tone={RESULTS[run.result ?? ''] ?? 'quiet'}>{run.result ? (t.results[run.result] ?? run.result) : t.tasks.states.running}</State> <Time at={run.at} />
     </span>
   ) : (
@@ -246,15 +245,8 @@ function Preview({ draft: { schedule, zone, retention } }: { draft: Draft }) {
   );
 }
 
-const NEWEST = /^newest of (\w+) /;
-
-/** Why a snapshot is kept, in the reader's words if there are any. */
-function because(reason: string, t: Words): string {
-  return t.policies.newestOf[NEWEST.exec(reason)?.[1] ?? ''] ?? reason;
-}
-
 function Calendar({ preview, zone }: { preview: PolicyPreview; zone: string }) {
-  const { t, language, say } = useWords();
+  const { t, language } = useWords();
   const [chosen, setChosen] = useState<string | null>(null);
   const days = calendarOf(preview);
   const first = days[0];
@@ -297,7 +289,7 @@ function Calendar({ preview, zone }: { preview: PolicyPreview; zone: string }) {
         {kept.map((snapshot) => (
           <li key={snapshot.at}>
             <strong>{clock(snapshot.at, language, zone)}</strong>{' '}
-            {snapshot.reasons.map((reason) => say(because(reason, t))).join(', ')}
+            <span lang="en">{snapshot.reasons.join(', ')}</span>
             {snapshot.until && ` · ${t.policies.until(moment(snapshot.until, language, zone))}`}
           </li>
         ))}

@@ -8,7 +8,6 @@ import { Choice, Dialog, Opener } from '../parts/dialog.tsx';
 import { Empty, Line, Lines, Page } from '../parts/page.tsx';
 import { Time } from '../parts/small.tsx';
 import { to } from '../router.tsx';
-import type { Translate } from '../words/translator.ts';
 import { useWords } from '../words/index.ts';
 
 /** What a report is called that no schedule has made. */
@@ -20,7 +19,7 @@ export function ReportsPage() {
   const reports = useResource<Report[]>('/reports');
   const make = <Opener label={t.reports.make} style="primary" dialog={(onClose) => <MakeReport onClose={onClose} />} />;
   const link = (report: Report) => (
-    <a href={language === 'en' ? fileOf(report.id) : to('reports', report.id)} target="_blank" rel="noreferrer">
+    <a href={fileOf(report.id)} target="_blank" rel="noreferrer">
       {t.overview.between(day(report.from, language), day(report.to, language))}
     </a>
   );
@@ -38,36 +37,6 @@ export function ReportsPage() {
 }
 
 const fileOf = (id: string): string => `/api/v1${to('reports', id)}`;
-
-/** A report in the reader's language: its file in a frame that runs no scripts, translated from outside. */
-export function TranslatedReport({ id }: { id: string }) {
-  const { t, say, language } = useWords();
-  return (
-    <Page title={t.pages.reports}>
-      <iframe
-        key={language}
-        className="report"
-        title={t.pages.reports}
-        src={fileOf(id)}
-        sandbox="allow-same-origin"
-        onLoad={({ currentTarget: { contentDocument: report } }) => report && translate(report, say, language)}
-      />
-    </Page>
-  );
-}
-
-function translate(report: Document, say: Translate, language: string): void {
-  report.documentElement.lang = language;
-  for (const element of report.querySelectorAll('body *:not(code, h3, [translate=no])')) {
-    for (const text of [...element.childNodes].filter(({ nodeType }) => nodeType === Node.TEXT_NODE)) {
-      text.nodeValue = say(text.nodeValue ?? '');
-    }
-    const label = element.getAttribute('data-label');
-    if (label) {
-      element.setAttribute('data-label', say(label));
-    }
-  }
-}
 
 const DAYS = [1, 7, 30, 90];
 

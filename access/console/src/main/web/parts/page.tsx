@@ -3,6 +3,7 @@ import { Component, useEffect } from 'react';
 import type { Resource } from '../api/live.ts';
 import { Problem, Unreachable } from '../api/request.ts';
 import { Link } from '../router.tsx';
+import { translated } from '../problem-text.ts';
 import { useWords } from '../words/index.ts';
 
 interface PageProps {
@@ -111,11 +112,11 @@ interface FailureProps {
 }
 
 export function Failure({ problem, retry, isOld = false }: FailureProps) {
-  const { t, say } = useWords();
+  const { t, language } = useWords();
   const [title, meaning] =
     problem instanceof Unreachable
       ? [t.failure.unreachable, t.failure.unreachableAbout]
-      : [problem instanceof Problem ? say(problem.title) : t.failure.unexpected, say(problem.message)];
+      : [problem instanceof Problem ? (translated(problem.code, 'title', {}, language) ?? problem.title) : t.failure.unexpected, problem.message];
   return (
     <div className="failure" role="alert">
       <strong>{title}</strong>

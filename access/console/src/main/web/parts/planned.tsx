@@ -108,18 +108,18 @@ function dryRunOf(answer: Answer): { plan?: Plan; runs?: RunLine[] } {
 }
 
 function Steps({ plan }: { plan: Plan }) {
-  const { t, say } = useWords();
+  const { t } = useWords();
   if (plan.steps.length === 0) {
     return <p>{t.plan.nothing}</p>;
   }
-  const lines = [...plan.expected, ...plan.notes];
+  const lines = [...plan.expected, ...plan.notes, ...plan.warnings.map((warning) => `warning: ${warning}`)];
   return (
     <>
-      {plan.loss && <p className="mistake">{say(plan.loss)}</p>}
+      {plan.loss && <p className="mistake" lang="en">{plan.loss}</p>}
       {lines.length > 0 && (
         <ul className="preview" aria-label={t.plan.title}>
           {lines.map((line) => (
-            <li key={line}>{say(line)}</li>
+            <li key={line} lang="en">{line}</li>
           ))}
         </ul>
       )}
@@ -127,8 +127,8 @@ function Steps({ plan }: { plan: Plan }) {
         <summary>{t.plan.commands}</summary>
         <ol className="commands">
           {plan.steps.map((step) => (
-            <li key={step.title}>
-              {say(step.title)}
+            <li key={step.title} lang="en">
+              {step.title}
               {step.arguments.length > 0 && <code>{step.arguments.join(' ')}</code>}
             </li>
           ))}
@@ -139,7 +139,7 @@ function Steps({ plan }: { plan: Plan }) {
 }
 
 function Runs({ runs }: { runs: RunLine[] }) {
-  const { t, say } = useWords();
+  const { t } = useWords();
   return runs.length === 0 ? (
     <p>{t.plan.nothing}</p>
   ) : (
@@ -147,7 +147,7 @@ function Runs({ runs }: { runs: RunLine[] }) {
       {runs.map((line) => (
         <li key={`${line.host} ${line.verb} ${line.object}`} className={line.result === 'would' ? '' : 'mistake'}>
           <strong>{deed(line.verb, t)}</strong> {[line.host, line.object].filter(Boolean).join(':')}
-          <p className="hint">{say(line.reason ?? '')}</p>
+          <p className="hint" lang="en">{line.reason ?? ''}</p>
         </li>
       ))}
     </ul>

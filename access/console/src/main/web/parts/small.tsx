@@ -30,15 +30,12 @@ export const TONES: Record<Severity, Tone> = {
   info: 'quiet',
 };
 
-/** A clause with a command. Its options differ by system, so no catalog has it; the alert offers the remedy. */
-const COMMAND_CLAUSE = /; [^;]*(?:`|'lumeo )[^;]*/g;
-
 /** The state of a system, pool or volume: as bad as its worst alert, and named after its health if that is the cause. */
 export function Status({ of: { status, health = 'ok', healthReason } }: { of: { status: Level; health?: string; healthReason?: string } }) {
-  const { t, say } = useWords();
+  const { t } = useWords();
   const isAlerted = status !== 'ok' && (health === 'ok' || health === 'unknown');
   return (
-    <span title={healthReason && say(healthReason.replaceAll(COMMAND_CLAUSE, ''))}>
+    <span title={healthReason}>
       <State tone={status === 'ok' ? (health === 'ok' ? 'good' : 'quiet') : status}>
         {isAlerted ? t.severities[status] : (t.healths[health] ?? health)}
       </State>

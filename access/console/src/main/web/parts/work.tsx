@@ -100,11 +100,11 @@ function notesOf({ verb, result }: Task): string[] {
 
 /** How far a task is, or why and how it has ended. */
 export function TaskProgress({ task }: { task: Task }) {
-  const { t, say } = useWords();
+  const { t } = useWords();
   if (task.state === 'running') {
     return <progress aria-label={titleOf(task, t)} max={task.total || 1} value={task.total ? task.done : undefined} />;
   }
-  return task.problem ? <Failure problem={problemOf(task.problem)} /> : notesOf(task).map((note) => <p key={note}>{say(note)}</p>);
+  return task.problem ? <Failure problem={problemOf(task.problem)} /> : notesOf(task).map((note) => <p key={note} lang="en">{note}</p>);
 }
 
 export function StopTask({ task }: { task: Task }) {

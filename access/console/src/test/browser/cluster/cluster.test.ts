@@ -76,13 +76,14 @@ test('the page is as bad as its worst alert, also when the masters see nothing w
   const real = await api<Cluster>('GET', `/systems/${name}/cluster`);
   const space = { ...real.space, allocatedBytes: real.space.validBytes };
   const nodes = real.nodes.map((node) => ({ ...node, state: 'up', space: node.space && space }));
-  const alert = { state: 'firing' as const, status: 'warning' as const, system: name, subject: null, detail: '', next: [], remedies: [], silencedBy: null, value: 1, labels: {} };
+  const alert = { state: 'firing' as const, status: 'warning' as const, system: name, subject: null, detail: '', remedies: [], silencedBy: null, value: 1, labels: {} };
+  const problem = { code: 'unknown', arguments: {}, detail: '', remedies: [] };
   const since = new Date().toISOString();
   const alerts: Alert[] = [
-    { ...alert, since, id: '1', rule: 'PoolDataFull', severity: 'critical', object: 'pool', summary: 'The pool is full' },
-    { ...alert, since, id: '2', rule: 'DiskFailed', severity: 'warning', object: 'datanode-1/disk-1', summary: 'A disk has failed' },
+    { ...alert, since, id: '1', rule: 'PoolDataFull', severity: 'critical', object: 'pool', problem: { ...problem, title: 'The pool is full' } },
+    { ...alert, since, id: '2', rule: 'DiskFailed', severity: 'warning', object: 'datanode-1/disk-1', problem: { ...problem, title: 'A disk has failed' } },
   ];
-  await page.route(`**/api/v1/systems/${name}/cluster`, (route) => route.fulfill({ json: { ...real, attention: [], health: 'ok', stale: false, usable: { ...real.usable, freeBytes: 0 }, space, nodes } }));
+  await page.route(`**/api/v1/systems/${name}/cluster`, (route) => route.fulfill({ json: { ...real, problems: [], health: 'ok', stale: false, usable: { ...real.usable, freeBytes: 0 }, space, nodes } }));
   await page.route('**/api/v1/alerts', (route) => route.fulfill({ json: alerts }));
 
   // Loaded anew, since the console keeps the alerts that it has read.

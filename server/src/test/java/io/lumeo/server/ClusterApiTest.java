@@ -230,7 +230,7 @@ class ClusterApiTest {
     cluster.write("web", 0, 1);
 
     cluster.nodes().stop("datanode-2");
-    await().until(() -> !cluster.administration().status().attention().isEmpty());
+    await().until(() -> !cluster.administration().status().problems().isEmpty());
     assertThat(api.ask("GET", "/overview", "").get("status")).isNotEqualTo("ok");
     assertThat(api.ask("GET", SYSTEM, "").get("status")).isNotEqualTo("ok");
     assertThat(api.list(SYSTEM + "/pools").getFirst()).containsEntry("health", "degraded");
@@ -238,7 +238,7 @@ class ClusterApiTest {
 
     assertThat(firing()).doesNotContain("VolumeDegraded", "PoolNeedsCheck");
     assertThat(api.list("/alerts?state=firing").toString()).contains("Start datanode-2 again");
-    assertThat(cluster.volume("web").health().reason()).contains("2 of its 3 replicas");
+    assertThat(cluster.volume("web").health().message()).contains("2 of its 3 replicas");
     cluster.nodes().start("datanode-2");
     cluster.awaitHealthy();
     eventually(() -> !firing().contains("NodeDown") && !firing().contains("ReplicasMissing"));

@@ -106,7 +106,7 @@ class CopiedNodesTest {
       }
 
       assertThat(failures).isEmpty();
-      await().until(() -> cluster.administration().status().attention().isEmpty());
+      await().until(() -> cluster.administration().status().problems().isEmpty());
     }
   }
 

@@ -189,7 +189,7 @@ class SilentServerTest {
       served.join();
       assertThat(outcome.err())
           .startsWith("lumeo: the server's answer makes no sense (the body is not JSON: ")
-          .endsWith("); see whether it is a lumeo of this version\n")
+          .endsWith("); see whether it is a Lumeo of this version\n")
           .hasLineCount(1);
       assertThat(outcome.exitCode()).isEqualTo(15);
     }

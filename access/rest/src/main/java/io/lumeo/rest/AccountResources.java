@@ -11,6 +11,7 @@ import io.lumeo.accounts.Scope;
 import io.lumeo.accounts.Session;
 import io.lumeo.accounts.User;
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.rest.AccountBodies.LinkView;
 import io.lumeo.rest.AccountBodies.LogInRequest;
 import io.lumeo.rest.AccountBodies.PasswordChange;
@@ -129,14 +130,14 @@ record AccountResources(
               .keeping(new Entered(session.user(), session.role()));
       case LogIn.Refused() ->
           throw new HttpProblem(
-              Problem.Kind.UNAUTHORIZED,
+              ProblemCode.UNAUTHORIZED,
               request.link() == null
                   ? "there is no user '%s', or the password is wrong".formatted(request.user())
                   : "the link was used before or is older than ten minutes; until somebody has a password, the server prints another when it starts");
-      case LogIn.Barred(var why) -> throw new HttpProblem(Problem.Kind.UNAUTHORIZED, why);
+      case LogIn.Barred(var why) -> throw new HttpProblem(ProblemCode.UNAUTHORIZED, why);
       case LogIn.TooMany(var pause) ->
           throw new HttpProblem(
-              Problem.Kind.TOO_MANY,
+              ProblemCode.TOO_MANY,
               "there were too many attempts; try again in %d s".formatted(pause.toSeconds() + 1),
               "Retry-After",
               Long.toString(pause.toSeconds() + 1));

@@ -113,11 +113,13 @@ public record Answer(
 
   /// The response for a failure.
   static Answer of(Throwable failure) {
-    return failure instanceof HttpProblem refused ? refused.answer() : of(Problem.of(failure));
+    return failure instanceof HttpProblem refused
+        ? refused.answer()
+        : of(ErrorResponse.of(failure));
   }
 
-  static Answer of(Problem problem) {
-    return of(problem.status(), Problem.MEDIA_TYPE, Json.write(problem));
+  static Answer of(ErrorResponse problem) {
+    return of(problem.status(), ErrorResponse.MEDIA_TYPE, Json.write(problem));
   }
 
   /// The tree of what may be written down, if that is JSON.

@@ -4,6 +4,7 @@ import io.lumeo.accounts.Accounts;
 import io.lumeo.accounts.Caller;
 import io.lumeo.accounts.Caller.Via;
 import io.lumeo.accounts.Role;
+import io.lumeo.problem.ProblemCode;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Locale;
@@ -31,7 +32,7 @@ record Authenticator(Set<String> hosts, Token token, @Nullable Accounts accounts
     var host = request.authority().replaceFirst(":\\d+$", "").toLowerCase(Locale.ROOT);
     if (!hosts.contains(host) && !ADDRESS.matcher(host).matches()) {
       throw new HttpProblem(
-          Problem.Kind.FOREIGN_HOST,
+          ProblemCode.FOREIGN_HOST,
           ("the request is for '%s'; ask for localhost or 127.0.0.1, or add the name to the"
                   + " configuration")
               .formatted(request.authority()));
@@ -39,7 +40,7 @@ record Authenticator(Set<String> hosts, Token token, @Nullable Accounts accounts
     var origin = request.headers().find("Origin").map(text -> text.replaceFirst("^https?://", ""));
     if (request.isChange() && origin.isPresent() && !origin.get().equals(request.authority())) {
       throw new HttpProblem(
-          Problem.Kind.DENIED, "a page of '%s' may change nothing here".formatted(origin.get()));
+          ProblemCode.DENIED, "a page of '%s' may change nothing here".formatted(origin.get()));
     }
   }
 
@@ -74,7 +75,7 @@ record Authenticator(Set<String> hosts, Token token, @Nullable Accounts accounts
     var session = accounts.session(secret.get()).orElseThrow(Authenticator::unknown);
     if (request.isChange() && !isSame(session.csrf(), request.headers().find(CSRF).orElse(""))) {
       throw new HttpProblem(
-          Problem.Kind.DENIED,
+          ProblemCode.DENIED,
           "a change needs the header '%s' with what GET /api/v1/session gave; load the page anew"
               .formatted(CSRF));
     }
@@ -88,7 +89,7 @@ record Authenticator(Set<String> hosts, Token token, @Nullable Accounts accounts
 
   private static HttpProblem unknown() {
     return new HttpProblem(
-        Problem.Kind.UNAUTHORIZED,
+        ProblemCode.UNAUTHORIZED,
         "log in, or send 'Authorization: Bearer …' with a token: the content of the file 'token' in"
             + " the server's directory, or one that an administrator made",
         "WWW-Authenticate",

@@ -2,6 +2,8 @@ package io.lumeo.rest;
 
 import io.lumeo.accounts.Caller;
 import io.lumeo.http.Exchange;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -65,7 +67,7 @@ final class Bulkheads {
       throw Workers.stopping();
     } catch (TimeoutException _) {
       throw new HttpProblem(
-          Problem.Kind.DEADLINE_EXCEEDED,
+          ProblemCode.DEADLINE_EXCEEDED,
           "%s %s was not done within %d s and was given up; ask for less, or try again later"
               .formatted(route.method(), route.template(), route.deadline.toSeconds()));
     } finally {
@@ -98,7 +100,10 @@ final class Bulkheads {
     try {
       for (var over : changes.values()) {
         if (!over.await(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-          LOG.log(Level.WARNING, "a change has not ended; 'lumeo audit verify' names it");
+          LOG.log(
+              Level.WARNING,
+              "a change has not ended; '%s' names it"
+                  .formatted(RemedyAction.VERIFY_AUDIT_LOG.of().command()));
         }
       }
     } catch (InterruptedException _) {
@@ -120,7 +125,7 @@ final class Bulkheads {
     try {
       if (!free.tryAcquire(route.deadline.toNanos(), TimeUnit.NANOSECONDS)) {
         throw new HttpProblem(
-            Problem.Kind.TOO_MANY,
+            ProblemCode.TOO_MANY,
             "%s has %d such requests under way; read their responses, then ask again"
                 .formatted(caller.name(), most),
             "Retry-After",

@@ -3,6 +3,7 @@ package io.lumeo.rest;
 import io.lumeo.accounts.Caller;
 import io.lumeo.accounts.Role;
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Sha256;
 import io.lumeo.thin.Progress;
@@ -202,7 +203,7 @@ final class ChangeRequests {
   private static void requireVersion(String match, Look now, Request request) throws HttpProblem {
     if (now.tag().isEmpty() || !EntityTag.isIn(match, now.tag().get())) {
       throw new HttpProblem(
-          Problem.Kind.CHANGED,
+          ProblemCode.CHANGED,
           "%s is no longer what you have seen; read it again, and then decide"
               .formatted(request.rawPath()));
     }

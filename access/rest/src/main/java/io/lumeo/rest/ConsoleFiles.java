@@ -1,5 +1,6 @@
 package io.lumeo.rest;
 
+import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -47,9 +48,10 @@ final class ConsoleFiles {
       <title>Lumeo</title>
       <h1>The console was not built</h1>
       <p>This Lumeo runs without its web console. To have it, install Node.js and npm and build Lumeo again.
-      <p>Everything can be done without it: see <code>lumeo --help</code> and the API at <code>/api/v1/openapi.json</code>.
+      <p>Everything can be done without it: see <code>%s</code> and the API at <code>/api/v1/openapi.json</code>.
       </html>
-      """;
+      """
+          .formatted(RemedyAction.SHOW_HELP.of().command());
 
   private final ClassLoader files;
 

@@ -2,6 +2,7 @@ package io.lumeo.rest;
 
 import io.lumeo.accounts.Caller;
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -120,7 +121,7 @@ record Dispatcher(
 
   private static HttpProblem otherMethods(Request request, String allowed) {
     return new HttpProblem(
-        Problem.Kind.METHOD_NOT_ALLOWED,
+        ProblemCode.METHOD_NOT_ALLOWED,
         "%s does not take %s; it takes %s".formatted(request.rawPath(), request.method(), allowed),
         "Allow",
         allowed);

@@ -11,6 +11,7 @@ import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.lumeo.http.ConnectionLimits;
 import io.lumeo.http.Exchange;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -165,7 +166,7 @@ final class HttpAdapter {
       response.header("Content-Type", answer.mediaType());
       response.send();
     } else {
-      var problem = Problem.of(Problem.Kind.METHOD_NOT_ALLOWED, "this is only sent whole");
+      var problem = ErrorResponse.of(ProblemCode.METHOD_NOT_ALLOWED, "this is only sent whole");
       sendHead(Answer.of(problem).with("Allow", "GET"), response);
     }
   }

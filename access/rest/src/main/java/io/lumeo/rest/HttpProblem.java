@@ -1,33 +1,45 @@
 package io.lumeo.rest;
 
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.ProblemSource;
 import java.io.IOException;
 
 /// An HTTP-level refusal of a request, before storage is touched.
-final class HttpProblem extends IOException {
+final class HttpProblem extends IOException implements ProblemSource {
   private static final long serialVersionUID = 1;
 
-  private final Problem.Kind kind;
+  private final transient Problem problem;
   private final String header;
   private final String value;
 
-  HttpProblem(Problem.Kind kind, String detail) {
-    this(kind, detail, "", "");
+  HttpProblem(ProblemCode code, String detail) {
+    this(code, detail, "", "");
   }
 
   /// A header that the answer is to have besides.
-  HttpProblem(Problem.Kind kind, String detail, String header, String value) {
-    super(detail);
-    this.kind = kind;
+  HttpProblem(ProblemCode code, String detail, String header, String value) {
+    this(Problem.of(code, "", detail), header, value);
+  }
+
+  HttpProblem(Problem problem) {
+    this(problem, "", "");
+  }
+
+  private HttpProblem(Problem problem, String header, String value) {
+    super(problem.message());
+    this.problem = problem;
     this.header = header;
     this.value = value;
   }
 
-  Problem problem() {
-    return Problem.of(kind, String.valueOf(getMessage()));
+  @Override
+  public Problem problem() {
+    return problem;
   }
 
   Answer answer() {
-    var answer = Answer.of(problem());
+    var answer = Answer.of(ErrorResponse.of(problem));
     return header.isEmpty() ? answer : answer.with(header, value);
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Json;
@@ -134,7 +135,7 @@ final class IdempotencyCache {
     Answer answer(String asked, String now) throws IOException {
       if (!request.equals(asked)) {
         throw new HttpProblem(
-            Problem.Kind.KEY_REUSED,
+            ProblemCode.KEY_REUSED,
             "this Idempotency-Key came with another request before; take a new one for each");
       }
       if (status == 0) {

@@ -98,7 +98,7 @@ final class OpenApi {
     if (route.rehearsal != null) {
       responses.put("200", withDryRun(route, route.rehearsal));
     }
-    var problem = Map.of(Problem.MEDIA_TYPE, Map.of("schema", schema(Problem.class)));
+    var problem = Map.of(ErrorResponse.MEDIA_TYPE, Map.of("schema", schema(ErrorResponse.class)));
     responses.put("default", Map.of("description", "it failed", "content", problem));
     operation.put("responses", responses);
     return operation;

@@ -1,5 +1,6 @@
 package io.lumeo.rest;
 
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -36,7 +37,7 @@ final class PendingAnswer implements Progress {
   /// The response to a change abandoned before it began.
   static HttpProblem notBegun(Route route) {
     return new HttpProblem(
-        Problem.Kind.DEADLINE_EXCEEDED,
+        ProblemCode.DEADLINE_EXCEEDED,
         "%s %s could not begin within %d s, and nothing was done; try again later"
             .formatted(route.method(), route.template(), route.deadline.toSeconds()));
   }
@@ -111,7 +112,7 @@ final class PendingAnswer implements Progress {
 
   private HttpProblem stillRunning() {
     return new HttpProblem(
-        Problem.Kind.STILL_RUNNING,
+        ProblemCode.STILL_RUNNING,
         "%s %s is not done after %d s and goes on; see its outcome in the audit record, or repeat it with the same Idempotency-Key"
             .formatted(route.method(), route.template(), route.deadline.toSeconds()));
   }

@@ -10,6 +10,7 @@ import io.lumeo.oidc.Identity;
 import io.lumeo.oidc.Provider;
 import io.lumeo.oidc.ProviderException;
 import io.lumeo.oidc.ProviderReply;
+import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -109,7 +110,7 @@ final class ProviderLogIn {
             .flatMap(Attempt::of)
             .orElseThrow(() ->
                 new HttpProblem(
-                    Problem.Kind.UNAUTHORIZED,
+                    ProblemCode.UNAUTHORIZED,
                     "this browser has begun no log-in, or has forgotten it; begin again, and let it"
                         + " keep cookies"));
     try {
@@ -159,10 +160,10 @@ final class ProviderLogIn {
   private static HttpProblem problem(ProviderException failure) {
     var message = String.valueOf(failure.getMessage());
     return switch (failure) {
-      case ProviderException.Refused _ -> new HttpProblem(Problem.Kind.UNAUTHORIZED, message);
+      case ProviderException.Refused _ -> new HttpProblem(ProblemCode.UNAUTHORIZED, message);
       case ProviderException.Unavailable _ ->
           new HttpProblem(
-              Problem.Kind.PROVIDER_UNAVAILABLE,
+              ProblemCode.PROVIDER_UNAVAILABLE,
               message + "; try again later, or log in with a password");
     };
   }

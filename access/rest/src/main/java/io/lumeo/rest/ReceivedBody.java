@@ -2,6 +2,7 @@ package io.lumeo.rest;
 
 import io.helidon.http.RequestException;
 import io.lumeo.http.Exchange;
+import io.lumeo.problem.ProblemCode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,7 +41,7 @@ final class ReceivedBody implements Call.Body {
   public byte[] bytes() throws IOException {
     if (!type.split(";", 2)[0].strip().equalsIgnoreCase("application/json")) {
       throw new HttpProblem(
-          Problem.Kind.UNSUPPORTED_MEDIA_TYPE,
+          ProblemCode.UNSUPPORTED_MEDIA_TYPE,
           "the body must be JSON; send it with 'Content-Type: application/json'");
     }
     return raw();
@@ -75,16 +76,16 @@ final class ReceivedBody implements Call.Body {
         throw tooLarge();
       }
       throw unfinished(
-          Problem.Kind.BAD_REQUEST, "the body is not sent as HTTP/1.1 says, and has no end");
+          ProblemCode.BAD_REQUEST, "the body is not sent as HTTP/1.1 says, and has no end");
     }
   }
 
   private HttpProblem tooLarge() {
-    return unfinished(Problem.Kind.TOO_LARGE, "the body is larger than " + longestBytes + " bytes");
+    return unfinished(ProblemCode.TOO_LARGE, "the body is larger than " + longestBytes + " bytes");
   }
 
   /// What comes next may be the rest of the body, and must not be taken for another request.
-  private static HttpProblem unfinished(Problem.Kind kind, String detail) {
+  private static HttpProblem unfinished(ProblemCode kind, String detail) {
     return new HttpProblem(kind, detail, "Connection", "close");
   }
 }

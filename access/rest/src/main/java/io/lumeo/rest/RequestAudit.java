@@ -1,6 +1,7 @@
 package io.lumeo.rest;
 
 import io.lumeo.accounts.Caller;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -97,11 +98,12 @@ final class RequestAudit {
   ///
   /// @param isRecorded whether a change of storage has recorded it; then it is only counted
   void failed(Exception failure, boolean isRecorded) {
-    var problem = Problem.of(failure);
+    var problem = ErrorResponse.of(failure);
     int status = problem.status();
     boolean isNoise =
-        status == Problem.Kind.TOO_MANY.status()
-            || (caller.via() == Caller.Via.NOBODY && status != Problem.Kind.UNAUTHORIZED.status());
+        status == ErrorResponse.statusOf(ProblemCode.TOO_MANY)
+            || (caller.via() == Caller.Via.NOBODY
+                && status != ErrorResponse.statusOf(ProblemCode.UNAUTHORIZED));
     if (isNoise && ending == null) {
       return;
     }

@@ -15,6 +15,7 @@ import io.lumeo.http.ConnectionLimits;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.oidc.Provider;
 import io.lumeo.pools.OpenPool;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Json;
@@ -332,10 +333,10 @@ public final class RestServer implements AutoCloseable {
       String message) {
     var kind =
         switch (status.code()) {
-          case 404 -> Problem.Kind.NOT_FOUND;
-          case 413 -> Problem.Kind.TOO_LARGE;
-          case 500 -> Problem.Kind.INTERNAL;
-          default -> Problem.Kind.BAD_REQUEST;
+          case 404 -> ProblemCode.NOT_FOUND;
+          case 413 -> ProblemCode.TOO_LARGE;
+          case 500 -> ProblemCode.INTERNAL;
+          default -> ProblemCode.BAD_REQUEST;
         };
     var detail =
         switch (kind) {
@@ -345,11 +346,11 @@ public final class RestServer implements AutoCloseable {
                   .formatted(status.reasonPhrase(), MOST_HEADERS_KIB);
           default -> status.reasonPhrase();
         };
-    var problem = Problem.of(kind, detail);
+    var problem = ErrorResponse.of(kind, detail);
     return DirectHandler.TransportResponse.builder()
         .status(Status.create(problem.status()))
         .headers(headers)
-        .header(HeaderNames.CONTENT_TYPE, Problem.MEDIA_TYPE)
+        .header(HeaderNames.CONTENT_TYPE, ErrorResponse.MEDIA_TYPE)
         .keepAlive(false)
         .entity(Json.write(problem))
         .build();

@@ -191,7 +191,7 @@ public final class Route {
     try {
       return action.answer(call);
     } catch (StorageFailure failure) {
-      throw Problem.exception(failure);
+      throw ErrorResponse.exception(failure);
     } catch (InterruptedException _) {
       throw Workers.stopping();
     }

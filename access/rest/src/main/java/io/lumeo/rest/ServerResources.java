@@ -7,6 +7,7 @@ import static io.lumeo.rest.Shape.other;
 import io.lumeo.accounts.Role;
 import io.lumeo.block.StorageException;
 import io.lumeo.pools.OpenPool;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.thin.PoolMode;
 import java.io.IOException;
 import java.util.List;
@@ -98,7 +99,9 @@ final class ServerResources implements ResourceGroup {
   private Answer ready() throws IOException {
     var view = health();
     if (view.mode() == PoolMode.FAIL) {
-      throw new StorageException.Failed("the pool has failed; 'lumeo pool check' says why");
+      throw new StorageException.Failed(
+          "the pool has failed",
+          RemedyAction.CHECK_POOL.of().withInstruction("'{command}' says why"));
     }
     return Answer.ok(view);
   }

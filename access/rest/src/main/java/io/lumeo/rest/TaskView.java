@@ -26,7 +26,7 @@ public record TaskView(
     @Nullable Instant endedAt,
     String by,
     @Nullable String plan,
-    @Nullable Problem problem,
+    @Nullable ErrorResponse problem,
     @Nullable Object result) {
   /// Where it is.
   public enum State {
@@ -42,7 +42,7 @@ public record TaskView(
         result);
   }
 
-  TaskView ended(State end, Instant at, @Nullable Problem why, @Nullable Object came) {
+  TaskView ended(State end, Instant at, @Nullable ErrorResponse why, @Nullable Object came) {
     return new TaskView(
         id, title, verb, object, end, done, total, startedAt, at, by, plan, why, came);
   }

@@ -2,6 +2,7 @@ package io.lumeo.rest;
 
 import io.lumeo.accounts.Caller;
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Records;
@@ -83,7 +84,8 @@ public final class Tasks implements AutoCloseable {
   }
 
   private TaskView failed(TaskView task, String reason) {
-    return task.ended(TaskView.State.FAILED, now(), Problem.of(Problem.Kind.FAILED, reason), null);
+    return task.ended(
+        TaskView.State.FAILED, now(), ErrorResponse.of(ProblemCode.FAILED, reason), null);
   }
 
   /// The outcome of a plan.
@@ -235,19 +237,20 @@ public final class Tasks implements AutoCloseable {
         var result = work.run(this);
         end(TaskView.State.DONE, null, result);
       } catch (InterruptedIOException e) {
-        end(TaskView.State.CANCELLED, Problem.of(e), null);
+        end(TaskView.State.CANCELLED, ErrorResponse.of(e), null);
       } catch (IOException e) {
-        end(TaskView.State.FAILED, Problem.of(e), null);
+        end(TaskView.State.FAILED, ErrorResponse.of(e), null);
       } catch (RuntimeException | Error e) {
         LOG.log(Level.ERROR, view.title() + " failed", e);
-        end(TaskView.State.FAILED, Problem.of(e), null);
+        end(TaskView.State.FAILED, ErrorResponse.of(e), null);
       } finally {
         running.remove(view.id());
         over.countDown();
       }
     }
 
-    private void end(TaskView.State state, @Nullable Problem problem, @Nullable Object result) {
+    private void end(
+        TaskView.State state, @Nullable ErrorResponse problem, @Nullable Object result) {
       view = view.ended(state, now(), problem, result);
       store.save(view);
       events.publish(Events.Type.TASK, view);

@@ -266,7 +266,7 @@ class ProviderLogInTest {
     var begun = send("POST", PROVIDER, "", "none=0");
 
     assertThat(begun.statusCode()).isEqualTo(502);
-    assertThat(begun.headers().firstValue("Content-Type")).contains(Problem.MEDIA_TYPE);
+    assertThat(begun.headers().firstValue("Content-Type")).contains(ErrorResponse.MEDIA_TYPE);
     assertThat(begun.body())
         .contains("something else than JSON", "try again later, or log in with a password");
     assertThat(

@@ -7,6 +7,7 @@ import io.lumeo.accounts.Secrets;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.S3Properties;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
@@ -173,7 +174,8 @@ public final class AccessKeys {
 
   private static StorageException notFound(String name) {
     return new StorageException.NotFound(
-        "there is no key '%s'; 'lumeo access-key list' shows them".formatted(name));
+        "there is no key '%s'".formatted(name),
+        RemedyAction.LIST_ACCESS_KEYS.of().withInstruction("'{command}' shows them"));
   }
 
   private static String prefix(String limit) throws StorageException {

@@ -1,5 +1,9 @@
 package io.lumeo.block;
 
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.ProblemSource;
+import io.lumeo.problem.Remedy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,15 +16,23 @@ import org.jspecify.annotations.Nullable;
 /// A failure that a caller can meet, each with its own type. The message is one line and says what
 /// happened, to what, why, and what to do. What is not a `StorageException` but an [IOException]
 /// came from the machine underneath.
-public abstract sealed class StorageException extends IOException {
+public abstract sealed class StorageException extends IOException implements ProblemSource {
   private static final long serialVersionUID = 1;
+  private final transient Problem problem;
 
-  private StorageException(String message) {
-    super(message);
+  private StorageException(Problem problem) {
+    super(problem.message());
+    this.problem = problem;
   }
 
-  private StorageException(String message, Throwable cause) {
-    super(message, cause);
+  private StorageException(Problem problem, Throwable cause) {
+    super(problem.message(), cause);
+    this.problem = problem;
+  }
+
+  @Override
+  public Problem problem() {
+    return problem;
   }
 
   /// The range is not inside the device.
@@ -29,8 +41,11 @@ public abstract sealed class StorageException extends IOException {
 
     public OutOfRange(long offset, long lengthBytes, long sizeBytes) {
       super(
-          "range %d+%d is outside the device of %d bytes; ask for a range inside it"
-              .formatted(offset, lengthBytes, sizeBytes));
+          Problem.of(
+              ProblemCode.OUT_OF_RANGE,
+              "",
+              "range %d+%d is outside the device of %d bytes; ask for a range inside it"
+                  .formatted(offset, lengthBytes, sizeBytes)));
     }
   }
 
@@ -38,8 +53,8 @@ public abstract sealed class StorageException extends IOException {
   public static final class OutOfSpace extends StorageException {
     private static final long serialVersionUID = 1;
 
-    public OutOfSpace(String message) {
-      super(message);
+    public OutOfSpace(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.OUT_OF_SPACE, "", message, remedies));
     }
 
     /// Whether `failure` is one of these, or was caused by one.
@@ -53,8 +68,8 @@ public abstract sealed class StorageException extends IOException {
   public static final class ReadOnly extends StorageException {
     private static final long serialVersionUID = 1;
 
-    public ReadOnly(String message) {
-      super(message);
+    public ReadOnly(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.READ_ONLY, "", message, remedies));
     }
   }
 
@@ -62,8 +77,8 @@ public abstract sealed class StorageException extends IOException {
   public static final class InvalidArgument extends StorageException {
     private static final long serialVersionUID = 1;
 
-    public InvalidArgument(String message) {
-      super(message);
+    public InvalidArgument(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.INVALID_ARGUMENT, "", message, remedies));
     }
   }
 
@@ -71,8 +86,8 @@ public abstract sealed class StorageException extends IOException {
   public static final class NotFound extends StorageException {
     private static final long serialVersionUID = 1;
 
-    public NotFound(String message) {
-      super(message);
+    public NotFound(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.NOT_FOUND, "", message, remedies));
     }
   }
 
@@ -80,8 +95,8 @@ public abstract sealed class StorageException extends IOException {
   public static final class AlreadyExists extends StorageException {
     private static final long serialVersionUID = 1;
 
-    public AlreadyExists(String message) {
-      super(message);
+    public AlreadyExists(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.ALREADY_EXISTS, "", message, remedies));
     }
   }
 
@@ -89,8 +104,8 @@ public abstract sealed class StorageException extends IOException {
   public static final class Busy extends StorageException {
     private static final long serialVersionUID = 1;
 
-    public Busy(String message) {
-      super(message);
+    public Busy(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.BUSY, "", message, remedies));
     }
   }
 
@@ -99,8 +114,8 @@ public abstract sealed class StorageException extends IOException {
     private static final long serialVersionUID = 1;
     private static final String ROOT = "root";
 
-    public Denied(String message) {
-      super(message);
+    public Denied(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.DENIED, "", message, remedies));
     }
 
     /// That a file may not be used, with whose it is: or whose the folder is that hides it.
@@ -135,12 +150,12 @@ public abstract sealed class StorageException extends IOException {
   public static final class Damaged extends StorageException {
     private static final long serialVersionUID = 1;
 
-    public Damaged(String message) {
-      super(message);
+    public Damaged(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.DAMAGED, "", message, remedies));
     }
 
-    public Damaged(String message, Throwable cause) {
-      super(message, cause);
+    public Damaged(String message, Throwable cause, Remedy... remedies) {
+      super(Problem.of(ProblemCode.DAMAGED, "", message, remedies), cause);
     }
   }
 
@@ -148,8 +163,8 @@ public abstract sealed class StorageException extends IOException {
   public static final class Unsupported extends StorageException {
     private static final long serialVersionUID = 1;
 
-    public Unsupported(String message) {
-      super(message);
+    public Unsupported(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.UNSUPPORTED, "", message, remedies));
     }
   }
 
@@ -157,12 +172,12 @@ public abstract sealed class StorageException extends IOException {
   public static final class Failed extends StorageException {
     private static final long serialVersionUID = 1;
 
-    public Failed(String message) {
-      super(message);
+    public Failed(String message, Remedy... remedies) {
+      super(Problem.of(ProblemCode.FAILED, "", message, remedies));
     }
 
-    public Failed(String message, Throwable cause) {
-      super(message, cause);
+    public Failed(String message, Throwable cause, Remedy... remedies) {
+      super(Problem.of(ProblemCode.FAILED, "", message, remedies), cause);
     }
   }
 }

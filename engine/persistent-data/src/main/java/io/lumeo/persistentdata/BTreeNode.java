@@ -4,6 +4,7 @@ import static io.lumeo.persistentdata.LittleEndian.U32;
 import static java.lang.foreign.MemoryLayout.PathElement.groupElement;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Remedy;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.StructLayout;
 
@@ -124,8 +125,8 @@ final class BTreeNode {
 
   static StorageException.Damaged damaged(long block, String why) {
     return new StorageException.Damaged(
-        "B-tree node in metadata block %d is damaged: %s; check the metadata"
-            .formatted(block, why));
+        "B-tree node in metadata block %d is damaged: %s".formatted(block, why),
+        Remedy.manual("check the metadata"));
   }
 
   static StorageException.Damaged tooDeep(long root) {

@@ -1,6 +1,7 @@
 package io.lumeo.persistentdata;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Remedy;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -154,8 +155,8 @@ final class BlockCache {
       }
       if (frame.kind() != kind) {
         throw new StorageException.Damaged(
-            "metadata block %d holds %s where %s belongs; check the metadata"
-                .formatted(block, frame.kind(), kind));
+            "metadata block %d holds %s where %s belongs".formatted(block, frame.kind(), kind),
+            Remedy.manual("check the metadata"));
       }
       return frame;
     }

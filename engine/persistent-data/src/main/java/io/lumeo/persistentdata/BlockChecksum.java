@@ -6,6 +6,7 @@ import static io.lumeo.persistentdata.LittleEndian.U32;
 import static io.lumeo.persistentdata.LittleEndian.U64;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Remedy;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.zip.CRC32C;
@@ -46,16 +47,17 @@ public final class BlockChecksum {
       var found = kindOf(MemorySegment.ofArray(block));
       throw new StorageException.Damaged(
           found == null
-              ? "metadata block %d is damaged: its checksum is %08x and its bytes give %08x; check the metadata"
+              ? "metadata block %d is damaged: its checksum is %08x and its bytes give %08x"
                   .formatted(blockNumber, stored, expected)
-              : "metadata block %d holds %s where %s belongs; check the metadata"
-                  .formatted(blockNumber, found, kind));
+              : "metadata block %d holds %s where %s belongs".formatted(blockNumber, found, kind),
+          Remedy.manual("check the metadata"));
     }
     long number = BlockHeader.blockNumber(block);
     if (number != blockNumber) {
       throw new StorageException.Damaged(
-          "metadata block %d holds what belongs in block %d, a misplaced write; check the metadata"
-              .formatted(blockNumber, number));
+          "metadata block %d holds what belongs in block %d, a misplaced write"
+              .formatted(blockNumber, number),
+          Remedy.manual("check the metadata"));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.lumeo.persistentdata;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Remedy;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandles;
@@ -99,7 +100,7 @@ public final class DiskSpaceMap {
     if (root.blockCount() < 0
         || Math.ceilDiv(root.blockCount(), ENTRIES) > transaction.blockCount()) {
       throw new StorageException.Damaged(
-          "it claims %d blocks; repair the metadata".formatted(root.blockCount()));
+          "it claims %d blocks".formatted(root.blockCount()), Remedy.manual("repair the metadata"));
     }
     blockCount = root.blockCount();
     int bitmapCount = bitmapCount(blockCount);
@@ -120,7 +121,8 @@ public final class DiskSpaceMap {
         });
     if (found[0] != bitmapCount) {
       throw new StorageException.Damaged(
-          "it has %d of its %d bitmaps; repair the metadata".formatted(found[0], bitmapCount));
+          "it has %d of its %d bitmaps".formatted(found[0], bitmapCount),
+          Remedy.manual("repair the metadata"));
     }
     if (bitmapCount > 0) {
       // Old tools write a last bitmap's number of free entries only as far as there are blocks.
@@ -266,8 +268,9 @@ public final class DiskSpaceMap {
   private void requireExisting(long begin, long end) throws StorageException {
     if (begin < 0 || end > blockCount || begin > end) {
       throw new StorageException.Damaged(
-          "data blocks %d to %d are referred to, but there are only %d; check the metadata"
-              .formatted(begin, end - 1, blockCount));
+          "data blocks %d to %d are referred to, but there are only %d"
+              .formatted(begin, end - 1, blockCount),
+          Remedy.manual("check the metadata"));
     }
   }
 
@@ -342,7 +345,8 @@ public final class DiskSpaceMap {
     switch (Bitmap.get(bytes, entry)) {
       case 0 ->
           throw new StorageException.Damaged(
-              "data block %d is referred to but not counted; check the metadata".formatted(block));
+              "data block %d is referred to but not counted".formatted(block),
+              Remedy.manual("check the metadata"));
       case 1 -> {
         Bitmap.set(bytes, entry, 0);
         zeroes[bitmap]++;

@@ -1,6 +1,7 @@
 package io.lumeo.persistentdata;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Remedy;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -126,8 +127,8 @@ final class MetadataSpaceMap {
         }
         if (counts[block] == Bitmap.OVERFLOW && !overflow.containsKey((long) block)) {
           throw new StorageException.Damaged(
-              "the count of metadata block %d is not in the overflow tree; repair the metadata"
-                  .formatted(block));
+              "the count of metadata block %d is not in the overflow tree".formatted(block),
+              Remedy.manual("repair the metadata"));
         }
       }
     }
@@ -272,7 +273,8 @@ final class MetadataSpaceMap {
     int count = count(block);
     if (count == 0) {
       throw new StorageException.Damaged(
-          "metadata block %d is referred to but not counted; check the metadata".formatted(block));
+          "metadata block %d is referred to but not counted".formatted(block),
+          Remedy.manual("check the metadata"));
     }
     return count;
   }

@@ -1,6 +1,7 @@
 package io.lumeo.persistentdata;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Remedy;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
@@ -112,7 +113,7 @@ final class OverflowTree {
 
   private StorageException.Damaged missing(long block) {
     return new StorageException.Damaged(
-        "the count of %s block %d is not in the overflow tree; check the metadata"
-            .formatted(name, block));
+        "the count of %s block %d is not in the overflow tree".formatted(name, block),
+        Remedy.manual("check the metadata"));
   }
 }

@@ -2,6 +2,7 @@ package io.lumeo.persistentdata;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Remedy;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -71,13 +72,15 @@ public final class TransactionManager {
       throws IOException {
     if (root.blockCount() < 1 || root.blockCount() > MAX_BLOCKS) {
       throw new StorageException.Damaged(
-          "the metadata space map claims %d blocks, possible are 1 to %d; repair the metadata"
-              .formatted(root.blockCount(), MAX_BLOCKS));
+          "the metadata space map claims %d blocks, possible are 1 to %d"
+              .formatted(root.blockCount(), MAX_BLOCKS),
+          Remedy.manual("repair the metadata"));
     }
     if (device.sizeBytes() / BLOCK_BYTES < root.blockCount()) {
       throw new StorageException.Damaged(
-          "the metadata has %d blocks but its device only has room for %d; give it back its full size"
-              .formatted(root.blockCount(), device.sizeBytes() / BLOCK_BYTES));
+          "the metadata has %d blocks but its device only has room for %d"
+              .formatted(root.blockCount(), device.sizeBytes() / BLOCK_BYTES),
+          Remedy.manual("give it back its full size"));
     }
     var manager = new TransactionManager(device, root.blockCount(), cacheBytes);
     try {
@@ -133,8 +136,9 @@ public final class TransactionManager {
   static void requireExisting(long block, long blockCount) throws StorageException.Damaged {
     if (block <= 0 || block >= blockCount) {
       throw new StorageException.Damaged(
-          "metadata block %d is referred to, but there are only blocks 1 to %d; check the metadata"
-              .formatted(block, blockCount - 1));
+          "metadata block %d is referred to, but there are only blocks 1 to %d"
+              .formatted(block, blockCount - 1),
+          Remedy.manual("check the metadata"));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
@@ -94,8 +95,11 @@ final class DumpScanner {
 
   StorageException mistake(String what) {
     return new StorageException.InvalidArgument(
-        "line %d of the dump: %s; give a whole dump of this pool, as 'lumeo pool dump' or thin_dump writes it"
-            .formatted(line, what));
+        "line %d of the dump: %s".formatted(line, what),
+        RemedyAction.DUMP_POOL
+            .of()
+            .withInstruction(
+                "give a whole dump of this pool, as '{command}' or thin_dump writes it"));
   }
 
   private void readAttribute() throws IOException {

@@ -11,6 +11,7 @@ import io.lumeo.persistentdata.ReferenceCounts;
 import io.lumeo.persistentdata.StoredCounts;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.persistentdata.ValueType;
+import io.lumeo.problem.ProblemSource;
 import io.lumeo.thin.MappingNode.Place;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -163,7 +164,7 @@ final class MetadataCheck {
   /// Says what is damaged in place of what to do about it, which is to check it.
   private void damaged(IOException why) {
     sawEverything = false;
-    var what = String.valueOf(why.getMessage()).split(";", 2)[0];
+    var what = ProblemSource.problemOf(why).detail();
     problem(what + "; what lies below it was not looked at");
   }
 

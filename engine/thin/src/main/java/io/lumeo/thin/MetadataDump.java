@@ -2,6 +2,7 @@ package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.thin.MappingNode.Place;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -53,7 +54,8 @@ final class MetadataDump {
     var roots = trees.roots(superblock.mappingRoot()).requireWhole();
     if (!roots.keySet().equals(devices.keySet())) {
       throw new StorageException.Damaged(
-          "the thin devices that have details are not those that have mappings; run 'lumeo pool check'");
+          "the thin devices that have details are not those that have mappings",
+          RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }
     for (var details : devices.values()) {
       mappings += details.mappedBlocks();

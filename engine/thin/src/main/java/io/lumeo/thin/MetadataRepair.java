@@ -4,6 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTreeLoader;
 import io.lumeo.persistentdata.TransactionManager;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.thin.MappingNode.Place;
 import io.lumeo.thin.RecoveryReport.Candidate;
 import java.io.IOException;
@@ -199,7 +200,8 @@ final class MetadataRepair {
 
   private static StorageException nothingLeft() {
     return new StorageException.Damaged(
-        "no list of thin devices is left in the metadata, so it cannot be repaired; 'lumeo pool restore' makes it anew from a dump");
+        "no list of thin devices is left in the metadata, so it cannot be repaired",
+        RemedyAction.RESTORE_POOL.of().withInstruction("'{command}' makes it anew from a dump"));
   }
 
   /// Writes the devices that were found; returns what they lack.

@@ -3,6 +3,7 @@ package io.lumeo.thin;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
+import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -53,8 +54,10 @@ public record PoolFiles(Path metadata, Path data, Path catalogue) {
     } catch (NoSuchFileException _) {
       if (file.equals(metadata) && hasLostMetadata()) {
         throw new StorageException.NotFound(
-            "cannot open %s: no such file, though the pool's data is there; put it back, or make it from a dump with 'lumeo pool restore'"
-                .formatted(file));
+            "cannot open %s: no such file, though the pool's data is there".formatted(file),
+            RemedyAction.RESTORE_POOL
+                .of()
+                .withInstruction("put it back, or make it from a dump with '{command}'"));
       }
       throw new StorageException.NotFound(
           "cannot open %s: no such file; check the path".formatted(file));
@@ -81,8 +84,11 @@ public record PoolFiles(Path metadata, Path data, Path catalogue) {
     for (var place : places) {
       if (Files.exists(place) && Files.size(place) > 0) {
         throw new StorageException.AlreadyExists(
-            "there is a catalogue at %s already; open that pool or choose another place ('lumeo pool repair' rescues a damaged one)"
-                .formatted(place));
+            "there is a catalogue at %s already".formatted(place),
+            RemedyAction.REPAIR_POOL
+                .of()
+                .withInstruction(
+                    "open that pool or choose another place ('{command}' rescues a damaged one)"));
       }
     }
   }

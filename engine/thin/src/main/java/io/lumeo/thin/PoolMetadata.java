@@ -13,6 +13,7 @@ import io.lumeo.persistentdata.SealedTransaction;
 import io.lumeo.persistentdata.SpaceMapRoot;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.persistentdata.ValueType;
+import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -143,8 +144,11 @@ final class PoolMetadata {
           transaction, dataMap, superblock.dataBlockSectors(), superblock.metadataBlocks());
     } catch (StorageException.Damaged e) {
       throw new StorageException.Damaged(
-          "%s ('lumeo pool check' tells what is whole, 'lumeo pool repair' rescues that)"
-              .formatted(e.getMessage()),
+          "%s ('%s' tells what is whole, '%s' rescues that)"
+              .formatted(
+                  e.getMessage(),
+                  RemedyAction.CHECK_POOL.of().command(),
+                  RemedyAction.REPAIR_POOL.of().command()),
           e);
     }
   }
@@ -370,12 +374,14 @@ final class PoolMetadata {
     var value = MemorySegment.ofArray(new byte[DetailsLayout.BYTES]);
     if (!details.get(detailsRoot, id.value(), value)) {
       throw new StorageException.NotFound(
-          "the pool has no thin device %s; 'lumeo volume list' shows what there is".formatted(id));
+          "the pool has no thin device %s".formatted(id),
+          RemedyAction.LIST_VOLUMES.of().withInstruction("'{command}' shows what there is"));
     }
     long root = topLevel.lookup(topLevelRoot, id.value(), Mapping.HOLE);
     if (root == Mapping.HOLE) {
       throw new StorageException.Damaged(
-          "thin device %s has details but no mappings; run 'lumeo pool check'".formatted(id));
+          "thin device %s has details but no mappings".formatted(id),
+          RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }
     return new DeviceState(DetailsLayout.read(id, value, 0), root);
   }

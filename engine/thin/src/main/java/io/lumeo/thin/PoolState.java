@@ -2,6 +2,7 @@ package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.locks.Condition;
@@ -164,7 +165,8 @@ final class PoolState {
     }
     if (mode == PoolMode.FAIL) {
       throw new StorageException.Failed(
-          "the pool has failed: its metadata cannot be read; run 'lumeo pool check'");
+          "the pool has failed: its metadata cannot be read",
+          RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }
   }
 
@@ -181,16 +183,22 @@ final class PoolState {
       case WRITE, OUT_OF_DATA_SPACE -> {}
       case OUT_OF_METADATA_SPACE ->
           throw new StorageException.Unsupported(
-              "the pool is out of metadata space and takes no changes but deletions and discards; extend its metadata with 'lumeo pool extend --meta-size'");
+              "the pool is out of metadata space and takes no changes but deletions and discards",
+              RemedyAction.EXTEND_POOL_METADATA
+                  .of("", "+SIZE")
+                  .withInstruction("extend its metadata with '{command}'"));
       case READ_ONLY, FAIL -> throw readOnly();
     }
   }
 
   StorageException readOnly() {
-    return new StorageException.ReadOnly(
-        options.readOnly()
-            ? "the pool was opened read-only; open it for writing"
-            : "the pool is read-only because its metadata needs a check; stop what uses it and run 'lumeo pool check --clear-needs-check'");
+    return options.readOnly()
+        ? new StorageException.ReadOnly("the pool was opened read-only; open it for writing")
+        : new StorageException.ReadOnly(
+            "the pool is read-only because its metadata needs a check",
+            RemedyAction.CLEAR_NEEDS_CHECK
+                .of()
+                .withInstruction("stop what uses it and run '{command}'"));
   }
 
   void setMode(PoolMode wanted, String reason) {
@@ -252,8 +260,9 @@ final class PoolState {
     var failure = lastFailure;
     if (failure != null) {
       throw new StorageException.Failed(
-          "the pool went back to its last commit and is read-only: what was written since may be lost; run 'lumeo pool check'",
-          failure);
+          "the pool went back to its last commit and is read-only: what was written since may be lost",
+          failure,
+          RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }
   }
 

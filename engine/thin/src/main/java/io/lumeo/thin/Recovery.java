@@ -4,6 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
+import io.lumeo.problem.RemedyAction;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -78,8 +79,11 @@ public final class Recovery implements Closeable {
   public RecoveryReport restore(Path dump, Progress progress) throws IOException {
     if (Files.isDirectory(dump)) {
       throw new StorageException.InvalidArgument(
-          "%s is a folder; name the file that 'lumeo pool dump' wrote, and the pool's folder with --dir"
-              .formatted(dump));
+          "%s is a folder".formatted(dump),
+          RemedyAction.DUMP_POOL
+              .of()
+              .withInstruction(
+                  "name the file that '{command}' wrote, and the pool's folder with --dir"));
     }
     boolean hasOld = exists(files.metadata());
     long oldBytes = hasOld ? lock(files.metadata(), FileDevice.Access.READ_ONLY).sizeBytes() : 0;

@@ -1,6 +1,7 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -129,8 +130,10 @@ final class SpaceQueue {
       pool.setMode(PoolMode.OUT_OF_DATA_SPACE, "no data block is free");
       if (errorIfNoSpace()) {
         throw new StorageException.OutOfSpace(
-            "the pool has no free data block; extend it with 'lumeo pool extend' or delete what is"
-                + " not needed");
+            "the pool has no free data block",
+            RemedyAction.EXTEND_POOL_DATA
+                .of("", "+SIZE")
+                .withInstruction("extend it with '{command}' or delete what is not needed"));
       }
       startTimeout();
       return pool.changes();
@@ -141,8 +144,10 @@ final class SpaceQueue {
 
   static StorageException outOfMetadataSpace() {
     return new StorageException.OutOfSpace(
-        "the pool has not enough free metadata blocks for this; extend its metadata with 'lumeo"
-            + " pool extend --meta-size'");
+        "the pool has not enough free metadata blocks for this",
+        RemedyAction.EXTEND_POOL_METADATA
+            .of("", "+SIZE")
+            .withInstruction("extend its metadata with '{command}'"));
   }
 
   /// Whether writes that need space fail now: asked for, or because others have waited in vain.

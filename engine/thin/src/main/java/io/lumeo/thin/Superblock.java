@@ -10,6 +10,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BlockChecksum;
 import io.lumeo.persistentdata.BlockKind;
 import io.lumeo.persistentdata.SpaceMapRoot;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -142,13 +144,15 @@ record Superblock(
       throws StorageException {
     if (isZeroed(block)) {
       throw new StorageException.Damaged(
-          "the metadata device is not formatted: its superblock is all zeroes; if it held a pool,"
-              + " run 'lumeo pool repair'; only if it never did, 'lumeo pool create'");
+          "the metadata device is not formatted: its superblock is all zeroes",
+          RemedyAction.REPAIR_POOL.of().withInstruction("if it held a pool, run '{command}'"),
+          RemedyAction.CREATE_POOL.of().withInstruction("only if it never did, '{command}'"));
     }
     if (block.get(U64, MAGIC_OFFSET) != MAGIC) {
       throw new StorageException.Damaged(
-          "this is not thin-pool metadata: the superblock's magic is %d, not %d; give the pool's metadata file or device"
-              .formatted(block.get(U64, MAGIC_OFFSET), MAGIC));
+          "this is not thin-pool metadata: the superblock's magic is %d, not %d"
+              .formatted(block.get(U64, MAGIC_OFFSET), MAGIC),
+          Remedy.manual("give the pool's metadata file or device"));
     }
     BlockChecksum.verify(block, blockNumber, BlockKind.SUPERBLOCK);
     int version = block.get(U32, VERSION_OFFSET);
@@ -172,19 +176,22 @@ record Superblock(
     int snapshotTime = block.get(U32, TIME);
     if (writable && Integer.compareUnsigned(snapshotTime, Mapping.MAX_TIME) > 0) {
       throw new StorageException.Damaged(
-          "the pool's snapshot clock shows %s, and what is written then would go astray, since a mapping holds no more than %d; open the pool read-only and copy its volumes"
-              .formatted(Integer.toUnsignedString(snapshotTime), Mapping.MAX_TIME));
+          "the pool's snapshot clock shows %s, and what is written then would go astray, since a mapping holds no more than %d"
+              .formatted(Integer.toUnsignedString(snapshotTime), Mapping.MAX_TIME),
+          Remedy.manual("open the pool read-only and copy its volumes"));
     }
     int dataBlockSectors = block.get(U32, DATA_BLOCK_SIZE);
     if (!DataBlocks.isValidSectors(dataBlockSectors)) {
       throw new StorageException.Damaged(
-          "the superblock says a data block has %d sectors, which is not a multiple of 128 from 128 to 2097152; run 'lumeo pool check'"
-              .formatted(dataBlockSectors));
+          "the superblock says a data block has %d sectors, which is not a multiple of 128 from 128 to 2097152"
+              .formatted(dataBlockSectors),
+          RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }
     if (block.get(U32, METADATA_BLOCK_SIZE) != METADATA_BLOCK_SECTORS) {
       throw new StorageException.Damaged(
-          "the superblock says a metadata block has %d sectors, not 8; run 'lumeo pool check'"
-              .formatted(block.get(U32, METADATA_BLOCK_SIZE)));
+          "the superblock says a metadata block has %d sectors, not 8"
+              .formatted(block.get(U32, METADATA_BLOCK_SIZE)),
+          RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }
     return new Superblock(
         block.get(U32, FLAGS),

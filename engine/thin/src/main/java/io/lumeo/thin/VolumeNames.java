@@ -1,6 +1,7 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -53,8 +54,8 @@ final class VolumeNames {
     var id = ids.get(name);
     if (id == null) {
       throw new StorageException.NotFound(
-          "there is no volume or snapshot '%s'; 'lumeo volume list' shows what there is"
-              .formatted(VolumeRules.printable(name)));
+          "there is no volume or snapshot '%s'".formatted(VolumeRules.printable(name)),
+          RemedyAction.LIST_VOLUMES.of().withInstruction("'{command}' shows what there is"));
     }
     return id;
   }

@@ -5,6 +5,7 @@ import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
+import io.lumeo.problem.RemedyAction;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -633,8 +634,8 @@ public final class Volumes implements Closeable {
   private Volume known(ThinId id) throws StorageException {
     if (!names.contains(id)) {
       throw new StorageException.NotFound(
-          "thin device %s was deleted meanwhile; 'lumeo volume list' shows what there is"
-              .formatted(id));
+          "thin device %s was deleted meanwhile".formatted(id),
+          RemedyAction.LIST_VOLUMES.of().withInstruction("'{command}' shows what there is"));
     }
     return volume(id);
   }

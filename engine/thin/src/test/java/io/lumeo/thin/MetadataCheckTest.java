@@ -483,7 +483,7 @@ class MetadataCheckTest {
         .isInstanceOf(StorageException.Damaged.class)
         .hasMessageContaining("the metadata space map")
         .hasMessageContaining(damage.problem())
-        .hasMessageContaining("'lumeo pool check'")
+        .hasMessageContaining("'check-pool'")
         .hasMessageNotContaining("\n");
   }
 

@@ -369,7 +369,7 @@ class RecoveryIT {
   @Test
   void whereNoRootIsLeftADumpHelps() throws IOException {
     Files.write(files.metadata(), new byte[1 << 20]);
-    assertThatThrownBy(() -> repair(0, 0)).hasMessageContaining("lumeo pool restore");
+    assertThatThrownBy(() -> repair(0, 0)).hasMessageContaining("restore-pool");
     Files.delete(files.metadata());
 
     assertThat(restore(dump).kept()).isNull();

@@ -1,5 +1,6 @@
 package io.lumeo.buckets;
 
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.SnapshotSelector;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
@@ -34,8 +35,10 @@ public record BucketContents(
     var meant = meant(name, copies);
     if (meant.isEmpty() && !meant(name, trashed()).isEmpty()) {
       throw new NotFound(
-          "%2$s is in the trash of %1$s; 'lumeo bucket restore %1$s %2$s' brings it back"
-              .formatted(place, name));
+          "%s is in the trash of %s".formatted(name, place),
+          RemedyAction.RESTORE_TRASHED_BACKUP
+              .of(place, name)
+              .withInstruction("'{command}' brings it back"));
     }
     return only(name, meant);
   }
@@ -45,8 +48,10 @@ public record BucketContents(
     var meant = meant(name, trashed());
     if (meant.isEmpty()) {
       throw new NotFound(
-          "the trash of %s has no copy %s; 'lumeo bucket list %1$s --trash' shows those it has"
-              .formatted(place, Words.printable(name)));
+          "the trash of %s has no copy %s".formatted(place, Words.printable(name)),
+          RemedyAction.LIST_TRASHED_BACKUPS
+              .of(place)
+              .withInstruction("'{command}' shows those it has"));
     }
     return only(name, meant);
   }
@@ -83,8 +88,8 @@ public record BucketContents(
   private StoredCopy only(String name, List<StoredCopy> meant) throws StorageFailure {
     if (meant.isEmpty()) {
       throw new NotFound(
-          "%s has no copy %s; 'lumeo bucket list %1$s' shows those it has"
-              .formatted(place, Words.printable(name)));
+          "%s has no copy %s".formatted(place, Words.printable(name)),
+          RemedyAction.LIST_BACKUPS.of(place).withInstruction("'{command}' shows those it has"));
     }
     if (meant.size() > 1) {
       throw new Refused(
@@ -101,8 +106,10 @@ public record BucketContents(
   private List<StoredCopy> latest(String name, List<StoredCopy> among) throws Refused {
     if (name.endsWith(LATEST) && !unreadable.isEmpty()) {
       throw new Refused(
-          "a manifest in %s cannot be read, and may be the latest; name a copy that 'lumeo bucket list %1$s' shows"
-              .formatted(place));
+          "a manifest in %s cannot be read, and may be the latest".formatted(place),
+          RemedyAction.LIST_BACKUPS
+              .of(place)
+              .withInstruction("name a copy that '{command}' shows"));
     }
     var newest = new TreeMap<String, StoredCopy>();
     for (var copy : among) {

@@ -295,7 +295,7 @@ class BucketTest {
 
     assertThat(bucket.contents().copies()).isEmpty();
     assertThatThrownBy(() -> bucket.contents().find("home@monday"))
-        .hasMessageContaining("'lumeo bucket restore s3://memory home@monday'");
+        .hasMessageContaining("'restore-trashed-backup s3://memory home@monday'");
     assertThatThrownBy(() -> bucket.contents().findAnywhere("home@latest"))
         .isInstanceOf(NotFound.class);
     assertThat(bucket.contents().findAnywhere("home@monday")).isEqualTo(copy);

@@ -19,6 +19,7 @@ import io.lumeo.storage.PlanEntry;
 import io.lumeo.storage.PlanExecution;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.PlanJournal;
+import io.lumeo.storage.ProblemCollector;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
@@ -26,7 +27,6 @@ import io.lumeo.storage.StorageFailure.AlreadyExists;
 import io.lumeo.storage.StorageFailure.Moved;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.Symptoms;
 import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
@@ -146,9 +146,9 @@ final class CephSystem implements StorageSystem {
   public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
     var look = look(true);
     var inventory = look.inventory(name, client);
-    var diagnosis = new Diagnosis(client, look, advisors.apply(inventory), new Symptoms(inventory));
-    return new CheckResult(
-        inventory, diagnosis.of(client.ask(client.ceph("versions")), unused.in(look)));
+    var diagnosis =
+        new Diagnosis(client, look, advisors.apply(inventory), new ProblemCollector(inventory));
+    return diagnosis.of(client.ask(client.ceph("versions")), unused.in(look));
   }
 
   /// Only of pools.

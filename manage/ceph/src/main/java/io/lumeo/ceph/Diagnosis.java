@@ -1,12 +1,13 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Advisor;
+import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.ProblemCollector;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Symptom;
-import io.lumeo.storage.Symptoms;
-import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Words;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
 
 /// What would bite in a cluster: Ceph's health checks in its own words, and what Ceph does not
 /// mind. For one thread.
-record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptoms) {
+record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector problems) {
   /// Of a check's details; `ceph health detail` has the rest.
   private static final int DETAILS_SHOWN = 3;
 
@@ -51,29 +52,29 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
 
   /// @param versions `ceph versions`
   /// @param unused when the images that nobody uses were last read or written, by their uuids
-  List<Symptom> of(Answer versions, Map<String, Instant> unused) throws StorageFailure {
+  CheckResult of(Answer versions, Map<String, Instant> unused) throws StorageFailure {
     look.figures().checks().stream()
         .filter(check -> !SAID_ELSEWHERE.contains(check.code()) && !isOfShownPools(check))
         .forEach(this::check);
     var seen = advisor.inventory();
     seen.warnings()
-        .forEach(
-            warning -> symptoms.add(Trouble.TOOL_WARNING, seen.system(), true, warning, List.of()));
+        .forEach(warning ->
+            problems.add(ProblemCode.TOOL_WARNING, seen.system(), true, warning, List.of()));
     flags();
     versions(versions.at("overall"));
     for (var namespace : look.pools()) {
       var pool = advisor.inventory().pool(namespace.uuid()).orElseThrow();
       if (!namespace.name().isEmpty()) {
         // It has the figures of its pool, which would alert once for every tenant.
-        symptoms.ruleOut(Trouble.POOL_DATA_FULL, pool.uuid());
-        symptoms.ruleOut(Trouble.POOL_OUT_OF_SPACE, pool.uuid());
+        problems.ruleOut(ProblemCode.POOL_DATA_FULL, pool.uuid());
+        problems.ruleOut(ProblemCode.POOL_OUT_OF_SPACE, pool.uuid());
       } else if (namespace.pool().isReplicated()) {
         replicas(namespace.pool(), pool);
       }
     }
     look.listings().forEach(this::heldSpace);
     unused(unused);
-    return symptoms.all();
+    return problems.result();
   }
 
   /// Those say themselves that they are full.
@@ -87,78 +88,84 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
     switch (check.code()) {
       case "OSD_NEARFULL", "OSD_BACKFILLFULL", "OSD_FULL" ->
           add(
-              Trouble.DISK_NEARLY_FULL,
+              ProblemCode.DISK_NEARLY_FULL,
               check,
               look("osd", "df"),
               run(
-                  "Add an OSD, or move data off the fullest: %s",
-                  "osd", "reweight-by-utilization"));
+                  "Add an OSD, or move data off the fullest: {command}",
+                  "osd",
+                  "reweight-by-utilization"));
       case "OSD_DOWN", "OSD_HOST_DOWN" ->
           add(
-              Trouble.NODE_DOWN,
+              ProblemCode.NODE_DOWN,
               check,
               look("osd", "tree", "down"),
               run(
-                  "Start it again; if it is gone for good, have its data made again: %s",
-                  "osd", "out", "ID"));
+                  "Start it again; if it is gone for good, have its data made again: {command}",
+                  "osd",
+                  "out",
+                  "ID"));
       case "MON_DOWN", "MGR_DOWN" ->
           add(
-              Trouble.NODE_DOWN,
+              ProblemCode.NODE_DOWN,
               check,
               look("status"),
-              Advice.manual("Start it again on its host."));
+              Remedy.manual("Start it again on its host."));
       case "PG_AVAILABILITY", "OBJECT_UNFOUND" ->
           add(
-              Trouble.DATA_UNAVAILABLE,
+              ProblemCode.DATA_UNAVAILABLE,
               check,
               look("pg", "dump_stuck", "inactive"),
-              Advice.manual(
+              Remedy.manual(
                   "Start the OSDs that are down; do not remove them or wipe their disks."));
       case "PG_DEGRADED" ->
           add(
-              Trouble.TOOL_WARNING,
+              ProblemCode.TOOL_WARNING,
               check,
               look("pg", "dump_stuck", "degraded"),
-              Advice.manual("Ceph makes the replicas again once every OSD is up or out."));
+              Remedy.manual("Ceph makes the replicas again once every OSD is up or out."));
       case "PG_BACKFILL_FULL", "PG_RECOVERY_FULL" ->
           add(
-              Trouble.REPLICAS_MISSING,
+              ProblemCode.REPLICAS_MISSING,
               check,
               look("osd", "df"),
-              Advice.manual("Add an OSD to the cluster."));
+              Remedy.manual("Add an OSD to the cluster."));
       case "PG_DAMAGED", "OSD_SCRUB_ERRORS" ->
           add(
-              Trouble.REPLICA_DAMAGED,
+              ProblemCode.REPLICA_DAMAGED,
               check,
               look("health", "detail"),
-              run("Have each damaged placement group mended: %s", "pg", "repair", "ID"));
+              run("Have each damaged placement group mended: {command}", "pg", "repair", "ID"));
       case "SLOW_OPS" ->
           add(
-              Trouble.CLUSTER_SLOW,
+              ProblemCode.CLUSTER_SLOW,
               check,
               look("osd", "perf"),
-              Advice.manual("Look at the disk and the network of the slowest OSD."));
+              Remedy.manual("Look at the disk and the network of the slowest OSD."));
       case "MON_CLOCK_SKEW" ->
           add(
-              Trouble.CLOCKS_DIFFER,
+              ProblemCode.CLOCKS_DIFFER,
               check,
               look("time-sync-status"),
-              Advice.manual(
+              Remedy.manual(
                   "Have the hosts of all monitors take their time from the same servers."));
       case "OSD_FLAGS" ->
           add(
-              Trouble.FLAG_LEFT_SET,
+              ProblemCode.FLAG_LEFT_SET,
               check,
               look("health", "detail"),
-              run("When the work is over: %s", "osd", "unset-group", "FLAG", "NAME"));
+              run("When the work is over: {command}", "osd", "unset-group", "FLAG", "NAME"));
       default ->
-          symptoms.add(
-              Trouble.TOOL_WARNING, check.code(), words(check), List.of(look("health", "detail")));
+          problems.add(
+              ProblemCode.TOOL_WARNING,
+              check.code(),
+              words(check),
+              List.of(look("health", "detail")));
     }
   }
 
-  private void add(Trouble trouble, Figures.Check check, Advice query, Advice remedy) {
-    symptoms.add(trouble, check.code(), words(check), List.of(query, remedy));
+  private void add(ProblemCode code, Figures.Check check, Remedy query, Remedy remedy) {
+    problems.add(code, check.code(), words(check), List.of(query, remedy));
   }
 
   private static String words(Figures.Check check) {
@@ -166,13 +173,14 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
         .collect(Collectors.joining("; "));
   }
 
-  private Advice look(String... query) {
-    return Advice.look(client.typed("ceph", query));
+  private Remedy look(String... query) {
+    return Remedy.look(client.typed("ceph", query));
   }
 
-  @SuppressWarnings("AnnotateFormatMethod")
-  private Advice run(String sentence, String... command) {
-    return Advice.manual(sentence.formatted(client.typedByAdministrator("ceph", command)));
+  private Remedy run(String sentence, String... command) {
+    return RemedyAction.RUN_PROGRAM
+        .of(client.typedByAdministrator("ceph", command))
+        .withInstruction(sentence);
   }
 
   private void flags() {
@@ -181,11 +189,11 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
         .map(flag -> flag.startsWith("pause") ? "pause" : flag)
         .distinct()
         .forEach(flag ->
-            symptoms.add(
-                Trouble.FLAG_LEFT_SET,
+            problems.add(
+                ProblemCode.FLAG_LEFT_SET,
                 flag,
                 "the flag %s is set".formatted(flag),
-                List.of(run("When the work is over: %s", "osd", "unset", flag))));
+                List.of(run("When the work is over: {command}", "osd", "unset", flag))));
   }
 
   private void versions(Answer daemons) throws StorageFailure {
@@ -198,34 +206,44 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
                   Words.printable(version.replaceAll("ceph version | \\([0-9a-f]{7,}\\)", ""))));
     }
     if (counts.size() > 1) {
-      symptoms.add(
-          Trouble.VERSIONS_MIXED,
+      problems.add(
+          ProblemCode.VERSIONS_MIXED,
           "ceph",
           "its daemons are of several versions: %s".formatted(String.join(", ", counts)),
           List.of(
               look("versions"),
-              Advice.manual(
+              Remedy.manual(
                   "Finish the upgrade, and restart the daemons that still run the older one.")));
     }
   }
 
   private void replicas(OsdMap.RadosPool own, Pool pool) {
-    var advice = new ArrayList<Advice>();
+    var advice = new ArrayList<Remedy>();
     if (own.replicas() < SAFE_REPLICAS) {
       advice.add(
           run(
-              "If the OSDs have the room: %s",
-              "osd", "pool", "set", own.name(), "size", "" + SAFE_REPLICAS));
+              "If the OSDs have the room: {command}",
+              "osd",
+              "pool",
+              "set",
+              own.name(),
+              "size",
+              "" + SAFE_REPLICAS));
     }
     if (own.fewestReplicas() < 2) {
       advice.add(
           run(
-              "Have it wait for a second replica: %s",
-              "osd", "pool", "set", own.name(), "min_size", "2"));
+              "Have it wait for a second replica: {command}",
+              "osd",
+              "pool",
+              "set",
+              own.name(),
+              "min_size",
+              "2"));
     }
     if (!advice.isEmpty()) {
-      symptoms.add(
-          Trouble.TOO_FEW_REPLICAS,
+      problems.add(
+          ProblemCode.TOO_FEW_REPLICAS,
           pool,
           "%s keeps %d replicas, and takes writes with %d"
               .formatted(own.name(), own.replicas(), own.fewestReplicas()),
@@ -248,17 +266,17 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
       long poolBytes = look.figures().usage(look.dataPool(image).pool()).sizeBytes();
       if (held > 0 && held >= HELD_SHARE * poolBytes) {
         var volume = advisor.inventory().volume(image.uuid()).orElseThrow();
-        symptoms.add(
-            Trouble.SNAPSHOTS_HOLD_SPACE,
+        problems.add(
+            ProblemCode.SNAPSHOTS_HOLD_SPACE,
             volume,
             "the snapshots of %s hold up to %s that it no longer needs"
                 .formatted(advisor.inventory().nameOf(volume), Words.bytes(held)),
             Stream.concat(
                     advisor.deleteOldestSnapshot(volume).stream(),
                     Stream.of(
-                        Advice.look(
+                        Remedy.look(
                             client.typed("rbd", "du", listing.namespace().spec(image.path()))),
-                        Advice.manual("Delete the oldest, or let a policy keep fewer.")))
+                        Remedy.manual("Delete the oldest, or let a policy keep fewer.")))
                 .toList());
       }
     }
@@ -269,14 +287,14 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, Symptoms symptom
       var since = unused.get(volume.uuid());
       if (since != null) {
         var name = advisor.inventory().nameOf(volume);
-        symptoms.add(
-            Trouble.VOLUME_UNUSED,
+        problems.add(
+            ProblemCode.VOLUME_UNUSED,
             volume,
             "nobody has %s open, and it was last read or written %d days ago"
                 .formatted(name, Duration.between(since, look.takenAt()).toDays()),
             List.of(
-                Advice.look(client.typed("rbd", "info", name)),
-                Advice.manual(
+                Remedy.look(client.typed("rbd", "info", name)),
+                Remedy.manual(
                     "Ask its owner; the kernel's client leaves no times, so it may have been used since.")));
       }
     }

@@ -1,5 +1,6 @@
 package io.lumeo.ceph;
 
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Usage;
@@ -117,8 +118,12 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
       return new Health(
           Health.State.OUT_OF_SPACE,
           pool.flags().contains("full_quota")
-              ? "the pool has reached its quota, and writes wait; raise it, or delete something"
-              : "an OSD of the pool is full, and writes wait; add an OSD, or delete something");
+              ? "the pool has reached its quota, and writes wait"
+              : "an OSD of the pool is full, and writes wait",
+          Remedy.manual(
+              pool.flags().contains("full_quota")
+                  ? "raise it, or delete something"
+                  : "add an OSD, or delete something"));
     }
     if (!spaces.containsKey(pool.id())) {
       return new Health(Health.State.UNKNOWN, "no manager says how full the pool is");

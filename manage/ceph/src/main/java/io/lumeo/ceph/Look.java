@@ -1,5 +1,7 @@
 package io.lumeo.ceph;
 
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
@@ -168,13 +170,14 @@ record Look(
         new PoolRemedies(
             Map.of(),
             "Ceph checks and mends itself; its health says what it waits for.",
-            client.typed("ceph", "health", "detail"),
+            Remedy.look(client.typed("ceph", "health", "detail")),
             pool.quotaBytes() == 0
-                ? "Add an OSD to the cluster."
-                : "Add an OSD, or raise the quota: %s"
-                    .formatted(
+                ? Remedy.manual("Add an OSD to the cluster.")
+                : RemedyAction.RUN_PROGRAM
+                    .of(
                         client.typed(
-                            "ceph", "osd", "pool", "set-quota", pool.name(), "max_bytes", "SIZE")));
+                            "ceph", "osd", "pool", "set-quota", pool.name(), "max_bytes", "SIZE"))
+                    .withInstruction("Add an OSD, or raise the quota: {command}"));
     var can = EnumSet.of(Capability.THIN_SNAPSHOT, Capability.SNAPSHOTS_AT_ONCE);
     if (pool.quotaBytes() > 0 && namespace.name().isEmpty()) {
       can.add(Capability.EXTEND_DATA);

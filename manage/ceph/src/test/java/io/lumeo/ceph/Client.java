@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.commands.Command;
 import io.lumeo.commands.Commands;
+import io.lumeo.problem.Problem;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.Symptom;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeInspector;
 import java.nio.ByteBuffer;
@@ -121,9 +121,9 @@ record Client(StorageSystem system, CephClient other) {
     return content(String.valueOf(system.details(uuid).get("rbd")));
   }
 
-  List<Symptom> symptoms() throws StorageFailure {
+  List<Problem> problems() throws StorageFailure {
     return system
         .diagnose(inventory -> new Advisor(inventory, system::preview, List.of()))
-        .symptoms();
+        .problems();
   }
 }

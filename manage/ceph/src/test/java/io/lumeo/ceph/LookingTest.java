@@ -6,16 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.commands.CommandResult;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.ChangeRemedies;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Denied;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
-import io.lumeo.storage.Symptom;
-import io.lumeo.storage.Trouble;
 import io.lumeo.testing.ScriptedCommands;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -72,7 +73,7 @@ class LookingTest {
 
   private int processesOfALook() throws StorageFailure {
     host.ran.clear();
-    ceph.symptoms();
+    ceph.problems();
     return host.ran.size();
   }
 
@@ -141,12 +142,12 @@ class LookingTest {
     warn(fields[0], words + "\033", false);
     warn("MUTED", "nobody wants to hear it", true);
 
-    assertThat(ceph.symptoms())
+    assertThat(ceph.problems())
         .singleElement()
-        .satisfies(symptom -> {
-          assertThat(symptom.trouble()).isEqualTo(Trouble.valueOf(fields[1]));
-          assertThat(symptom.detail()).isEqualTo(words + "?; in detail");
-          assertThat(symptom.advice().getFirst().text()).startsWith("ceph ");
+        .satisfies(problem -> {
+          assertThat(problem.code()).isEqualTo(ProblemCode.valueOf(fields[1]));
+          assertThat(problem.detail()).isEqualTo(words + "?; in detail");
+          assertThat(problem.remedies().getFirst().text()).startsWith("ceph ");
         });
   }
 
@@ -177,24 +178,24 @@ class LookingTest {
     host.image("rbd/busy").watched = true;
     ceph.write("rbd/busy", 0, 4096, 1);
     ceph.rbd("snap", "create", "rbd/busy@old");
-    assertThat(ceph.symptoms())
-        .extracting(Symptom::trouble)
-        .doesNotContain(Trouble.SNAPSHOTS_HOLD_SPACE);
+    assertThat(ceph.problems())
+        .extracting(Problem::code)
+        .doesNotContain(ProblemCode.SNAPSHOTS_HOLD_SPACE);
     ceph.write("rbd/busy", 0, 4096, 2);
 
-    var symptoms = ceph.symptoms();
+    var problems = ceph.problems();
 
-    assertThat(symptoms)
-        .extracting(Symptom::trouble, Symptom::object)
+    assertThat(problems)
+        .extracting(Problem::code, Problem::subject)
         .containsExactly(
-            tuple(Trouble.FLAG_LEFT_SET, "noout"),
-            tuple(Trouble.FLAG_LEFT_SET, "pause"),
-            tuple(Trouble.VERSIONS_MIXED, "ceph"),
-            tuple(Trouble.TOO_FEW_REPLICAS, "rbd"),
-            tuple(Trouble.SNAPSHOTS_HOLD_SPACE, "rbd/busy"),
-            tuple(Trouble.VOLUME_UNUSED, "rbd/forgotten"));
-    assertThat(symptoms.getFirst().advice().getFirst().text()).endsWith("ceph osd unset noout");
-    assertThat(symptoms.get(2).detail())
+            tuple(ProblemCode.FLAG_LEFT_SET, "noout"),
+            tuple(ProblemCode.FLAG_LEFT_SET, "pause"),
+            tuple(ProblemCode.VERSIONS_MIXED, "ceph"),
+            tuple(ProblemCode.TOO_FEW_REPLICAS, "rbd"),
+            tuple(ProblemCode.SNAPSHOTS_HOLD_SPACE, "rbd/busy"),
+            tuple(ProblemCode.VOLUME_UNUSED, "rbd/forgotten"));
+    assertThat(problems.getFirst().remedies().getFirst().text()).endsWith("ceph osd unset noout");
+    assertThat(problems.get(2).detail())
         .endsWith("1 × 18.2.7 reef (stable), 5 × 16.2.15 pacific (stable)");
   }
 
@@ -210,9 +211,9 @@ class LookingTest {
     now.set(now.get().plusSeconds(60));
     ceph.snapshot(volume, "new");
 
-    assertThat(ceph.symptoms())
-        .filteredOn(symptom -> symptom.trouble() == Trouble.SNAPSHOTS_HOLD_SPACE)
-        .map(symptom -> symptom.advice().getFirst().change())
+    assertThat(ceph.problems())
+        .filteredOn(problem -> problem.code() == ProblemCode.SNAPSHOTS_HOLD_SPACE)
+        .map(problem -> ChangeRemedies.change(problem.remedies().getFirst()))
         .containsExactly(new Change.Delete(old));
   }
 
@@ -220,7 +221,7 @@ class LookingTest {
   void aFullPoolThatIsNotShownIsToldOf() throws StorageFailure {
     warn("POOL_FULL", "1 pool(s) full", false);
 
-    assertThat(ceph.symptoms()).extracting(Symptom::object).containsExactly("POOL_FULL");
+    assertThat(ceph.problems()).extracting(Problem::subject).containsExactly("POOL_FULL");
   }
 
   @Test
@@ -259,9 +260,9 @@ class LookingTest {
     host.flags.add("noout");
     var options = Map.of("user", "lumeo", "keyring", "/k", "conf", "/c");
 
-    var symptom = Client.of(host, options, state, InstantSource.system()).symptoms().getFirst();
+    var problem = Client.of(host, options, state, InstantSource.system()).problems().getFirst();
 
-    assertThat(symptom.advice().getFirst().text()).endsWith("ceph --conf /c osd unset noout");
+    assertThat(problem.remedies().getFirst().text()).endsWith("ceph --conf /c osd unset noout");
   }
 
   @Test
@@ -283,7 +284,7 @@ class LookingTest {
     assertThat(seen.warnings())
         .map(it -> it.replaceFirst("the images of '(.*)' are left out.*", "$1"))
         .containsExactly("rbd/c@d", "--conf=x", "a@b");
-    assertThat(ceph.symptoms()).extracting(Symptom::detail).isEqualTo(seen.warnings());
+    assertThat(ceph.problems()).extracting(Problem::detail).isEqualTo(seen.warnings());
     assertThat(host.ran).noneMatch(it -> it.toString().matches(".*(=x|@).*"));
   }
 

@@ -148,8 +148,8 @@ class RealCephIT extends ChangesSuite {
 
       assertThat(usedBytes(ceph, "steady")).as("it does not seem to grow").isLessThan(9 * MIB);
       assertThat(ceph.contentOf(ceph.snapshot(image, "meanwhile")).get(0)).isEqualTo((byte) 6);
-      assertThat(ceph.symptoms())
-          .filteredOn(it -> it.object().equals("OSD_DOWN"))
+      assertThat(ceph.problems())
+          .filteredOn(it -> it.subject().equals("OSD_DOWN"))
           .singleElement()
           .satisfies(it -> assertThat(it.detail()).contains("1 osds down", "osd.1"));
     } finally {

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.commands.Commands;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Symptom;
-import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Usage;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Transcript;
@@ -65,8 +65,9 @@ class RecordedCephTest {
     assertThat(names.volume("ours").tags()).contains("a".repeat(100), OwnTags.MANAGED);
     assertThat(ceph.system().delta(base.uuid(), null).written())
         .containsExactly(new Extent(0, 8192));
-    assertThat(diagnosis.symptoms())
-        .extracting(Symptom::trouble, Symptom::object)
-        .contains(tuple(Trouble.FLAG_LEFT_SET, "noout"), tuple(Trouble.TOO_FEW_REPLICAS, POOL));
+    assertThat(diagnosis.problems())
+        .extracting(Problem::code, Problem::subject)
+        .contains(
+            tuple(ProblemCode.FLAG_LEFT_SET, "noout"), tuple(ProblemCode.TOO_FEW_REPLICAS, POOL));
   }
 }

@@ -3,7 +3,7 @@ package io.lumeo.lvm;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toMap;
 
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
@@ -64,12 +64,12 @@ record CheckedHost(
   }
 
   /// A command that only looks, to be run on this host.
-  Advice look(String command) {
+  Remedy look(String command) {
     return advisor.look(command);
   }
 
   /// The advice to do a task for the group, pool or volume of that uuid.
-  List<Advice> maintain(String uuid, Change.Maintenance task) {
+  List<Remedy> maintain(String uuid, Change.Maintenance task) {
     return advisor.propose(new Change.Maintain(uuid, task));
   }
 }

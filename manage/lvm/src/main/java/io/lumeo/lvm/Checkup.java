@@ -2,7 +2,7 @@ package io.lumeo.lvm;
 
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.CheckResult;
-import io.lumeo.storage.Symptoms;
+import io.lumeo.storage.ProblemCollector;
 import java.util.List;
 import java.util.Map;
 
@@ -24,13 +24,13 @@ record Checkup(
   /// @param advisor of the inventory of this state
   CheckResult diagnose(Advisor advisor) {
     var host = CheckedHost.of(advisor, state);
-    var symptoms = new Symptoms(advisor.inventory());
-    new ThinPoolChecks(host, symptoms).run();
-    new SnapshotChecks(host, ambiguousAtBoot, symptoms).run();
-    new VolumeChecks(host, symptoms).run();
-    new GroupChecks(host, symptoms).run();
-    new HostChecks(host, backups, symptoms).run();
-    new DeviceChecks(host, symptoms).run(faults, warnings);
-    return new CheckResult(advisor.inventory(), symptoms.all());
+    var problems = new ProblemCollector(advisor.inventory());
+    new ThinPoolChecks(host, problems).run();
+    new SnapshotChecks(host, ambiguousAtBoot, problems).run();
+    new VolumeChecks(host, problems).run();
+    new GroupChecks(host, problems).run();
+    new HostChecks(host, backups, problems).run();
+    new DeviceChecks(host, problems).run(faults, warnings);
+    return problems.result();
   }
 }

@@ -229,8 +229,11 @@ final class ContentInspection {
             .filter(entry -> within(entry.getKey(), path).findAny().isPresent())
             .map(entry -> entry.getKey().label(entry.getValue()))
             .toList();
+    if (reasons.isEmpty() && opened.isEmpty()) {
+      return Finding.withoutSignature(check, Verdict.FAILED);
+    }
     return reasons.isEmpty()
-        ? new Finding(check, false, opened.isEmpty() ? Inspection.NOTHING_KNOWN : "it is not there")
+        ? new Finding(check, false, "it is not there")
         : new Finding(check, Verdict.NOT_VERIFIABLE, String.join("; ", reasons));
   }
 

@@ -1,21 +1,21 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.problem.Remedy.manual;
 import static io.lumeo.storage.Words.quoted;
 import static io.lumeo.storage.Words.roughBytes;
 
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Symptoms;
-import io.lumeo.storage.Trouble;
+import io.lumeo.storage.ProblemCollector;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /// What can be wrong with physical volumes and below them, and what LVM warns of.
-record DeviceChecks(CheckedHost host, Symptoms symptoms) {
+record DeviceChecks(CheckedHost host, ProblemCollector problems) {
   /// Of messages that are not known here: the tools repeat themselves.
   private static final int MOST_MESSAGES = 10;
 
@@ -43,15 +43,15 @@ record DeviceChecks(CheckedHost host, Symptoms symptoms) {
     }
     long grown = device.deviceBytes() - device.sizeBytes();
     if (grown > DEVICE_SLACK_BYTES + group.get().unitBytes() && grown > device.sizeBytes() / 100) {
-      symptoms.add(
-          Trouble.DEVICE_GROWN,
+      problems.add(
+          ProblemCode.DEVICE_GROWN,
           path,
           sizes(device),
           host.maintain(group.get().uuid(), Maintenance.RESIZE));
     }
     if (!device.allocatable() && device.freeBytes() > 0) {
-      symptoms.add(
-          Trouble.DEVICE_NOT_ALLOCATABLE,
+      problems.add(
+          ProblemCode.DEVICE_NOT_ALLOCATABLE,
           path,
           "%s of group %s are free on %s, and nothing may be put there"
               .formatted(roughBytes(device.freeBytes()), device.group(), path),
@@ -76,14 +76,14 @@ record DeviceChecks(CheckedHost host, Symptoms symptoms) {
     switch (fault.kind()) {
       case READ_ONLY ->
           add(
-              Trouble.DEVICE_READ_ONLY,
+              ProblemCode.DEVICE_READ_ONLY,
               path,
               what + " is read-only",
               "dmesg",
               "Find out who protects it: the disk itself, a storage array, or a hypervisor.");
       case OFFLINE ->
-          symptoms.add(
-              Trouble.DEVICE_OFFLINE,
+          problems.add(
+              ProblemCode.DEVICE_OFFLINE,
               path,
               what + " takes no I/O",
               List.of(
@@ -91,21 +91,21 @@ record DeviceChecks(CheckedHost host, Symptoms symptoms) {
                   host.look("dmesg")));
       case FILE_DELETED ->
           add(
-              Trouble.DEVICE_FILE_DELETED,
+              ProblemCode.DEVICE_FILE_DELETED,
               path,
               "the file of %s was deleted".formatted(what),
               "losetup --list " + quoted(path),
               "Move its data to another device now; see pvmove(8).");
       case ARRAY_DEGRADED ->
           add(
-              Trouble.ARRAY_DEGRADED,
+              ProblemCode.ARRAY_DEGRADED,
               path,
               what + " is a RAID that lacks a disk",
               "cat /proc/mdstat",
               "Replace the disk, unless the array is being rebuilt already.");
       case PATH_FAILED ->
           add(
-              Trouble.PATH_FAILED,
+              ProblemCode.PATH_FAILED,
               path,
               what + " has lost a path",
               "dmsetup status --target multipath",
@@ -118,7 +118,7 @@ record DeviceChecks(CheckedHost host, Symptoms symptoms) {
     switch (kind) {
       case DUPLICATE ->
           add(
-              Trouble.DEVICE_DUPLICATE,
+              ProblemCode.DEVICE_DUPLICATE,
               subject,
               "%s is the same physical volume as %s, which LVM uses"
                   .formatted(subject, pathOf(detail)),
@@ -126,14 +126,14 @@ record DeviceChecks(CheckedHost host, Symptoms symptoms) {
               "If they are paths to one disk, let multipath own them. If one is a copy, detach it or give it an identity of its own; see vgimportclone(8).");
       case SHRUNK ->
           add(
-              Trouble.DEVICE_SHRUNK,
+              ProblemCode.DEVICE_SHRUNK,
               subject,
               shrunk(subject),
               "pvs --segments -o+lv_name,dev_size " + quoted(subject),
               "Give the device its size back. Let LVM accept the new one only if no volume lies beyond it; see pvresize(8).");
       case MISMATCH ->
           add(
-              Trouble.DEVICE_MISMATCH,
+              ProblemCode.DEVICE_MISMATCH,
               subject,
               "%s runs on %s, and LVM finds its physical volume elsewhere"
                   .formatted(subject, detail),
@@ -141,54 +141,54 @@ record DeviceChecks(CheckedHost host, Symptoms symptoms) {
               "Hide the wrong device from LVM, by its filter or its devices file.");
       case ORPHANED ->
           add(
-              Trouble.DEVICE_ORPHANED,
+              ProblemCode.DEVICE_ORPHANED,
               subject,
               subject + " belongs to a group whose metadata are not found",
               LIST_DEVICES,
               "Bring back the group's other devices, or see \"A group's metadata is lost\" in the handbook.");
       case DAMAGED ->
-          symptoms.add(
-              Trouble.GROUP_METADATA_DAMAGED,
+          problems.add(
+              ProblemCode.GROUP_METADATA_DAMAGED,
               subject,
               "LVM's metadata on %s are damaged".formatted(subject),
               rewrite(subject));
       case STALE ->
-          symptoms.add(
-              Trouble.GROUP_METADATA_STALE,
+          problems.add(
+              ProblemCode.GROUP_METADATA_STALE,
               subject,
               "LVM's metadata on %s are not up to date".formatted(subject),
               rewrite(subject));
       case RETURNED ->
           add(
-              Trouble.DEVICE_RETURNED,
+              ProblemCode.DEVICE_RETURNED,
               subject,
               subject + " is back, and its group was changed without it",
               LIST_DEVICES,
               "If its data are whole, take it in again; see --restoremissing in vgextend(8).");
       case OUTDATED ->
           add(
-              Trouble.DEVICE_RETURNED,
+              ProblemCode.DEVICE_RETURNED,
               subject,
               subject + " is back, and was taken out of its group meanwhile",
               LIST_DEVICES,
               "Copy off what is needed of it, and detach it.");
       case NAME_TWICE ->
           add(
-              Trouble.GROUP_NAME_DUPLICATE,
+              ProblemCode.GROUP_NAME_DUPLICATE,
               subject,
               "several groups are called " + subject,
               "pvs -o+vg_uuid",
               "Hide the one that is not this host's from LVM, or rename it by its uuid; see vgrename(8).");
       case NOT_FOUND ->
           add(
-              Trouble.DEVICES_FILE_STALE,
+              ProblemCode.DEVICES_FILE_STALE,
               subject,
               "LVM's devices file lists a device that was %s and is not found".formatted(subject),
               "lvm lvmdevices",
               "Add the disk under its new id, or delete the entry if it is gone; see lvmdevices(8).");
       case OTHER ->
-          symptoms.add(
-              Trouble.TOOL_WARNING,
+          problems.add(
+              ProblemCode.TOOL_WARNING,
               host.inventory().system(),
               !(subject.contains("WARNING") || subject.contains("Error")),
               subject,
@@ -199,8 +199,8 @@ record DeviceChecks(CheckedHost host, Symptoms symptoms) {
   /// Adds a trouble that only a person can mend.
   ///
   /// @param command shows more of it
-  private void add(Trouble trouble, String object, String detail, String command, String remedy) {
-    symptoms.add(trouble, object, detail, List.of(host.look(command), manual(remedy)));
+  private void add(ProblemCode code, String object, String detail, String command, String remedy) {
+    problems.add(code, object, detail, List.of(host.look(command), manual(remedy)));
   }
 
   private String shrunk(String path) {
@@ -217,7 +217,7 @@ record DeviceChecks(CheckedHost host, Symptoms symptoms) {
   }
 
   /// Metadata are written anew from another copy, if LVM has found one.
-  private List<Advice> rewrite(String path) {
+  private List<Remedy> rewrite(String path) {
     return groupOf(path)
         .map(group -> host.maintain(group.uuid(), Maintenance.METADATA))
         .orElseGet(() ->

@@ -1,5 +1,7 @@
 package io.lumeo.lvm;
 
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Health.State;
 import io.lumeo.storage.OwnTags;
@@ -8,13 +10,6 @@ import org.jspecify.annotations.Nullable;
 /// Derives the [Health] of groups, pools and volumes: what is wrong, what it means and the next
 /// step. Kernel status takes precedence over LVM's report.
 final class Diagnosis {
-  /// LVM checks a pool's metadata on activation, but on Debian 12 it clears the needs-check flag of
-  /// sound metadata only if told to.
-  private static final String RECHECK =
-      "activate it again with `lvchange -ay --config"
-          + " 'global/thin_check_options=[\"-q\",\"--clear-needs-check-flag\"]' %s`, which has it"
-          + " checked and takes the mark away; only if that fails run `lumeo lvm pool repair %s`";
-
   private Diagnosis() {}
 
   /// A group's health.
@@ -25,22 +20,29 @@ final class Diagnosis {
     if (group.exported()) {
       return new Health(
           State.UNKNOWN,
-          ("group %s is exported for another host; run `vgimport %s` if it is to be" + " used here")
-              .formatted(name, name));
+          "group %s is exported for another host".formatted(name),
+          RemedyAction.RUN_PROGRAM
+              .of("vgimport %s".formatted(name))
+              .withInstruction("run `{command}` if it is to be used here"));
     }
     if (isForeign(group, systemId)) {
       return new Health(
           State.UNKNOWN,
-          ("group %s belongs to the host with the system id %s; it is" + " only shown here")
-              .formatted(name, group.systemId()));
+          "group %s belongs to the host with the system id %s".formatted(name, group.systemId()),
+          Remedy.manual("it is only shown here"));
     }
     if (group.partial()) {
       return new Health(
           State.DEGRADED,
-          ("%d of the devices of group %s are missing and what lies on them cannot be read; bring"
-                  + " them back and run `lumeo lvm maintain metadata %s`, and do not remove them from the group (one that is"
-                  + " there may be missing in LVM's list: `lvmdevices --check`)")
-              .formatted(Math.max(1, group.missingDevices()), name, name));
+          "%d of the devices of group %s are missing and what lies on them cannot be read"
+              .formatted(Math.max(1, group.missingDevices()), name),
+          RemedyAction.MAINTAIN_LVM
+              .of("metadata", name)
+              .withInstruction(
+                  "bring them back and run `{command}`, and do not remove them from the group"),
+          RemedyAction.RUN_PROGRAM
+              .of("lvmdevices --check")
+              .withInstruction("one that is there may be missing in LVM's list: `{command}`"));
     }
     return Health.ok();
   }
@@ -56,9 +58,10 @@ final class Diagnosis {
       case TargetStatus.Failed failed ->
           new Health(
               State.FAILED,
-              ("the kernel has given up pool %s (%s); deactivate it,"
-                      + " then run `lumeo lvm pool repair %s`")
-                  .formatted(name, failed.word(), name));
+              "the kernel has given up pool %s (%s)".formatted(name, failed.word()),
+              RemedyAction.REPAIR_LVM_POOL
+                  .of(name)
+                  .withInstruction("deactivate it, then run `{command}`"));
       case TargetStatus.ThinPool pooled -> ofRunning(pool, pooled);
       case null, default -> ofReported(pool);
     };
@@ -67,28 +70,35 @@ final class Diagnosis {
   private static Health ofRunning(VolumeRow pool, TargetStatus.ThinPool status) {
     var name = pool.fullName();
     if (status.mode() == TargetStatus.ThinPool.Mode.READ_ONLY) {
-      return new Health(
-          State.READ_ONLY,
-          (status.needsCheck()
-                  ? "the metadata of pool %s need a check and it takes no writes; unmount what is"
-                      + " on it, deactivate it and "
-                      + RECHECK
-                  : "pool %s takes no writes, as its metadata are full or could not be written;"
-                      + " extend them with `lumeo pool extend %s --metadata +SIZE`")
-              .formatted(name, name, name));
+      return status.needsCheck()
+          ? needsCheck(
+              State.READ_ONLY,
+              "the metadata of pool %s need a check and it takes no writes".formatted(name),
+              "unmount what is on it, deactivate it",
+              name)
+          : new Health(
+              State.READ_ONLY,
+              "pool %s takes no writes, as its metadata are full or could not be written"
+                  .formatted(name),
+              RemedyAction.EXTEND_POOL_METADATA
+                  .of(name, "+SIZE")
+                  .withInstruction("extend them with `{command}`"));
     }
     if (status.mode() == TargetStatus.ThinPool.Mode.OUT_OF_DATA_SPACE) {
       return new Health(
           State.OUT_OF_SPACE,
-          ("pool %s is out of data space and writes %s; extend it with"
-                  + " `lumeo pool extend %s --data +SIZE`")
-              .formatted(name, status.errorsWhenFull() ? "fail" : "wait, then fail", name));
+          "pool %s is out of data space and writes %s"
+              .formatted(name, status.errorsWhenFull() ? "fail" : "wait, then fail"),
+          RemedyAction.EXTEND_POOL_DATA
+              .of(name, "+SIZE")
+              .withInstruction("extend it with `{command}`"));
     }
     if (status.needsCheck()) {
-      return new Health(
+      return needsCheck(
           State.DEGRADED,
-          ("the metadata of pool %s need a check; at the next chance deactivate it and " + RECHECK)
-              .formatted(name, name, name));
+          "the metadata of pool %s need a check".formatted(name),
+          "at the next chance deactivate it",
+          name);
     }
     return pool.healthStatus().equals("partial") ? partial(pool) : Health.ok();
   }
@@ -99,36 +109,44 @@ final class Diagnosis {
       case "failed", "error" ->
           new Health(
               State.FAILED,
-              "pool %s has failed; deactivate it, then run `lumeo lvm pool repair %s`"
-                  .formatted(name, name));
+              "pool %s has failed".formatted(name),
+              RemedyAction.REPAIR_LVM_POOL
+                  .of(name)
+                  .withInstruction("deactivate it, then run `{command}`"));
       case "out_of_data" ->
           new Health(
               State.OUT_OF_SPACE,
-              "pool %s is out of data space; extend it with `lumeo pool extend %s --data +SIZE`"
-                  .formatted(name, name));
+              "pool %s is out of data space".formatted(name),
+              RemedyAction.EXTEND_POOL_DATA
+                  .of(name, "+SIZE")
+                  .withInstruction("extend it with `{command}`"));
       case "metadata_read_only" ->
           new Health(
               State.READ_ONLY,
-              ("the metadata of pool %s are read-only; extend them with `lumeo pool extend"
-                      + " %s --metadata +SIZE`, or repair the pool")
-                  .formatted(name, name));
+              "the metadata of pool %s are read-only".formatted(name),
+              RemedyAction.EXTEND_POOL_METADATA
+                  .of(name, "+SIZE")
+                  .withInstruction("extend them with `{command}`, or repair the pool"));
       case "partial" -> partial(pool);
       default ->
           pool.active()
               ? checked(pool)
               : new Health(
                   State.UNKNOWN,
-                  "pool %s is inactive, so nobody knows how full it is; activate one of its volumes with `lumeo lvm volume activate`"
-                      .formatted(name));
+                  "pool %s is inactive, so nobody knows how full it is".formatted(name),
+                  RemedyAction.ACTIVATE_VOLUME
+                      .of()
+                      .withInstruction("activate one of its volumes with `{command}`"));
     };
   }
 
   private static Health checked(VolumeRow pool) {
     return pool.checkNeeded().isYes()
-        ? new Health(
+        ? needsCheck(
             State.DEGRADED,
-            ("the metadata of pool %s need a check; deactivate it and " + RECHECK)
-                .formatted(pool.fullName(), pool.fullName(), pool.fullName()))
+            "the metadata of pool %s need a check".formatted(pool.fullName()),
+            "deactivate it",
+            pool.fullName())
         : Health.ok();
   }
 
@@ -139,8 +157,8 @@ final class Diagnosis {
     if (volume.mergeFailed()) {
       return new Health(
           State.FAILED,
-          "the merge %s %s has failed; look at the kernel's log before anything is written"
-              .formatted(volume.isClassicSnapshot() ? "of" : "into", name));
+          "the merge %s %s has failed".formatted(volume.isClassicSnapshot() ? "of" : "into", name),
+          Remedy.manual("look at the kernel's log before anything is written"));
     }
     if (status instanceof TargetStatus.InvalidSnapshot
         || (status instanceof TargetStatus.Snapshot store
@@ -149,15 +167,15 @@ final class Diagnosis {
         || volume.snapshotInvalid()) {
       return new Health(
           State.INVALID,
-          ("snapshot %s has overflowed and its content is lost; %s, and"
-                  + " give the next one a larger store")
-              .formatted(name, removal(volume)));
+          "snapshot %s has overflowed and its content is lost".formatted(name),
+          removal(volume),
+          Remedy.manual("give the next one a larger store"));
     }
     if (status instanceof TargetStatus.Failed failed) {
       return new Health(
           State.FAILED,
-          "the kernel has given up %s (%s); look at its pool and its devices"
-              .formatted(name, failed.word()));
+          "the kernel has given up %s (%s)".formatted(name, failed.word()),
+          Remedy.manual("look at its pool and its devices"));
     }
 
     if (volume.healthStatus().equals("partial")) {
@@ -166,9 +184,10 @@ final class Diagnosis {
     if (volume.suspended().isYes()) {
       return new Health(
           State.DEGRADED,
-          ("%s is suspended and every write to it waits; see what suspended it, or run `dmsetup"
-                  + " resume %s`")
-              .formatted(name, volume.deviceMapperPath()));
+          "%s is suspended and every write to it waits".formatted(name),
+          RemedyAction.RUN_PROGRAM
+              .of("dmsetup resume %s".formatted(volume.deviceMapperPath()))
+              .withInstruction("see what suspended it, or run `{command}`"));
     }
     if (isMerging(volume)) {
       return new Health(
@@ -180,10 +199,12 @@ final class Diagnosis {
   }
 
   /// Lumeo removes only what it has made.
-  private static String removal(VolumeRow volume) {
+  private static Remedy removal(VolumeRow volume) {
     return volume.tags().contains(OwnTags.MANAGED)
-        ? "remove it with `lumeo snapshot delete %s --now`".formatted(volume.fullName())
-        : "remove it as lvremove(8) says";
+        ? RemedyAction.DELETE_SNAPSHOT
+            .of(volume.fullName())
+            .withInstruction("remove it with `{command}`")
+        : Remedy.manual("remove it as lvremove(8) says");
   }
 
   static boolean isMerging(VolumeRow volume) {
@@ -197,17 +218,25 @@ final class Diagnosis {
       case "mismatches exist" ->
           new Health(
               State.DEGRADED,
-              "the copies of %s differ; run `lvchange --syncaction repair %s`"
-                  .formatted(name, name));
+              "the copies of %s differ".formatted(name),
+              RemedyAction.RUN_PROGRAM
+                  .of("lvchange --syncaction repair %s".formatted(name))
+                  .withInstruction("run `{command}`"));
       case "failed", "error" ->
           new Health(
-              State.FAILED, "%s has failed; look at its pool and its devices".formatted(name));
+              State.FAILED,
+              "%s has failed".formatted(name),
+              Remedy.manual("look at its pool and its devices"));
       default ->
           new Health(
               State.DEGRADED,
-              ("a device of %s was gone (%s); run `lvchange --refresh %s`, or `lvconvert --repair"
-                      + " %s` when it is gone for good")
-                  .formatted(name, volume.healthStatus(), name, name));
+              "a device of %s was gone (%s)".formatted(name, volume.healthStatus()),
+              RemedyAction.RUN_PROGRAM
+                  .of("lvchange --refresh %s".formatted(name))
+                  .withInstruction("run `{command}`"),
+              RemedyAction.RUN_PROGRAM
+                  .of("lvconvert --repair %s".formatted(name))
+                  .withInstruction("or `{command}` when it is gone for good"));
     };
   }
 
@@ -216,17 +245,37 @@ final class Diagnosis {
     return redundant
         ? new Health(
             State.DEGRADED,
-            ("a device of %s is missing and its data have lost a copy; bring it back, or run"
-                    + " `lvconvert --repair %s`")
-                .formatted(volume.fullName(), volume.fullName()))
+            "a device of %s is missing and its data have lost a copy".formatted(volume.fullName()),
+            RemedyAction.RUN_PROGRAM
+                .of("lvconvert --repair %s".formatted(volume.fullName()))
+                .withInstruction("bring it back, or run `{command}`"))
         : new Health(
             State.FAILED,
-            "a device of %s is missing and what lay on it cannot be read; bring the device back"
-                .formatted(volume.fullName()));
+            "a device of %s is missing and what lay on it cannot be read"
+                .formatted(volume.fullName()),
+            Remedy.manual("bring the device back"));
   }
 
   /// `raid` alone is said of `raid0` too, which has no second copy of anything.
   private static boolean isRedundant(String layout) {
     return layout.equals("mirror") || layout.matches("raid[1-9].*");
+  }
+
+  /// LVM checks a pool's metadata on activation, but on Debian 12 it clears the needs-check flag of
+  /// sound metadata only if told to.
+  private static Health needsCheck(State state, String reason, String first, String name) {
+    return new Health(
+        state,
+        reason,
+        RemedyAction.RUN_PROGRAM
+            .of(
+                "lvchange -ay --config 'global/thin_check_options=[\"-q\",\"--clear-needs-check-flag\"]' "
+                    + name)
+            .withInstruction(
+                first
+                    + " and activate it again with `{command}`, which has it checked and takes the mark away"),
+        RemedyAction.REPAIR_LVM_POOL
+            .of(name)
+            .withInstruction("only if that fails run `{command}`"));
   }
 }

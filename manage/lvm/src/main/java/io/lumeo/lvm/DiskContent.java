@@ -2,7 +2,6 @@ package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
 import io.lumeo.commands.MountSandbox;
-import io.lumeo.storage.Inspection;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.util.ArrayList;
@@ -61,9 +60,7 @@ record DiskContent(String device, @Nullable Partition partition, String type, bo
   }
 
   String whyUnsupported() {
-    return type.isEmpty()
-        ? Inspection.NOTHING_KNOWN
-        : "it holds %s, which Lumeo cannot look into".formatted(Words.printable(type));
+    return "it holds %s, which Lumeo cannot look into".formatted(Words.printable(type));
   }
 
   /// The device path for a program run by [#command].

@@ -1,6 +1,7 @@
 package io.lumeo.lvm;
 
 import io.lumeo.lvm.HostState.Content;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Change.Lock;
 import io.lumeo.storage.Change.Unlock;
 import io.lumeo.storage.Draft;
@@ -150,12 +151,15 @@ record EncryptionPlans(PlanContext context, PlanBuilder builder) {
                 .findFirst())
         .orElseThrow(() ->
             new StorageFailure.Unsupported(
-                "%1$s is encrypted, and nothing can be said of what is in it before somebody says where its key is: lumeo lvm volume unlock %2$s --key-file FILE"
-                    .formatted(
-                        snapshot.fullName(),
+                "%s is encrypted, and nothing can be said of what is in it before somebody says where its key is"
+                    .formatted(snapshot.fullName()),
+                RemedyAction.UNLOCK_VOLUME
+                    .of(
                         snapshot.origin().isEmpty()
                             ? snapshot.fullName()
-                            : context.in(snapshot.origin()))));
+                            : context.in(snapshot.origin()),
+                        "FILE")
+                    .withInstruction("run: {command}")));
   }
 
   private static boolean isCopyOf(String origin, VolumeRow volume) {
@@ -220,8 +224,10 @@ record EncryptionPlans(PlanContext context, PlanBuilder builder) {
       arguments.addAll(List.of("--key-file", keyFile.get()));
     } else if (unlocked.asksForKey()) {
       throw new Refused(
-          "%s is encrypted and grows only for who has its key; say where that is: lumeo lvm volume unlock %s --key-file FILE"
-              .formatted(volume.fullName(), volume.fullName()));
+          "%s is encrypted and grows only for who has its key".formatted(volume.fullName()),
+          RemedyAction.UNLOCK_VOLUME
+              .of(volume.fullName(), "FILE")
+              .withInstruction("say where that is: {command}"));
     }
     arguments.add(unlocked.name());
     return Step.on(

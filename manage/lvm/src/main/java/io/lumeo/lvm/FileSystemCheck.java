@@ -50,13 +50,13 @@ record FileSystemCheck(
       return found(
           Verdict.FAILED, "its partition table is destroyed; only the protective MBR is left");
     }
-    var unknown = found(Verdict.NOT_VERIFIABLE, content.whyUnsupported());
+
     return content.type().isEmpty()
         ? new DamageProbe(host, content, progress)
             .find()
             .map(damage -> found(Verdict.FAILED, damage))
-            .orElse(unknown)
-        : unknown;
+            .orElseGet(() -> Finding.withoutSignature(checkName(), Verdict.NOT_VERIFIABLE))
+        : found(Verdict.NOT_VERIFIABLE, content.whyUnsupported());
   }
 
   /// `mount` says "wrong fs type" both of damage and of a feature that the kernel lacks. The
@@ -138,6 +138,10 @@ record FileSystemCheck(
   }
 
   private Finding found(Verdict verdict, String detail) {
-    return new Finding(content.label("check the file system"), verdict, detail);
+    return new Finding(checkName(), verdict, detail);
+  }
+
+  private String checkName() {
+    return content.label("check the file system");
   }
 }

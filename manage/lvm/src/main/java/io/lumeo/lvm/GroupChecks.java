@@ -1,18 +1,18 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.problem.Remedy.manual;
 import static io.lumeo.storage.Words.percent;
 import static io.lumeo.storage.Words.quoted;
 
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Symptoms;
-import io.lumeo.storage.Trouble;
+import io.lumeo.storage.ProblemCollector;
 import io.lumeo.storage.Volume;
 import java.util.List;
 
 /// What can be wrong with volume groups.
-record GroupChecks(CheckedHost host, Symptoms symptoms) {
+record GroupChecks(CheckedHost host, ProblemCollector problems) {
 
   /// Of the area where LVM keeps a group's own metadata; a change that does not fit is refused.
   private static final double GROUP_METADATA = 0.85;
@@ -30,15 +30,15 @@ record GroupChecks(CheckedHost host, Symptoms symptoms) {
 
   private void health(Pool group) {
     if (group.health().state() == Health.State.UNKNOWN) {
-      symptoms.add(
-          Trouble.GROUP_NOT_USABLE,
+      problems.add(
+          ProblemCode.GROUP_NOT_USABLE,
           group,
-          group.health().problem(),
+          group.health().reason(),
           List.of(
               host.look("vgs --foreign -o+vg_exported,vg_systemid"),
               manual(
                   "If it is to be used here, its owner exports it and you import it; see vgimport(8).")));
-      symptoms.ruleOut(Trouble.GROUP_CANNOT_EXTEND, group.uuid());
+      problems.ruleOut(ProblemCode.GROUP_CANNOT_EXTEND, group.uuid());
     }
   }
 
@@ -51,8 +51,8 @@ record GroupChecks(CheckedHost host, Symptoms symptoms) {
         host.inventory().pools().stream().anyMatch(pool -> group.uuid().equals(pool.parent()))
             || host.volumesIn(group).stream()
                 .anyMatch(volume -> volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT);
-    symptoms.add(
-        Trouble.GROUP_FULL,
+    problems.add(
+        ProblemCode.GROUP_FULL,
         group,
         !growing,
         "group %s has no extent free".formatted(group.name()),
@@ -62,8 +62,8 @@ record GroupChecks(CheckedHost host, Symptoms symptoms) {
   private void metadata(Pool group) {
     var metadata = group.metadata();
     if (metadata != null && metadata.ratio() >= GROUP_METADATA) {
-      symptoms.add(
-          Trouble.GROUP_METADATA_FULL,
+      problems.add(
+          ProblemCode.GROUP_METADATA_FULL,
           group,
           "LVM's own record of group %s fills %s of its place"
               .formatted(group.name(), percent(metadata.ratio())),
@@ -80,8 +80,8 @@ record GroupChecks(CheckedHost host, Symptoms symptoms) {
         .snapshotNames()
         .whyNoRoom()
         .ifPresent(reason ->
-            symptoms.add(
-                Trouble.GROUP_NAME_TOO_LONG,
+            problems.add(
+                ProblemCode.GROUP_NAME_TOO_LONG,
                 group,
                 reason,
                 List.of(manual("Give the group a shorter name; see vgrename(8)."))));

@@ -1,6 +1,7 @@
 package io.lumeo.lvm;
 
 import io.lumeo.lvm.HostState.Content;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Change.ExtendVolume;
 import io.lumeo.storage.Change.GrowFileSystem;
 import io.lumeo.storage.Change.Trim;
@@ -153,8 +154,11 @@ record GrowthPlans(PlanContext context, PlanBuilder builder) {
     var content = context.content(volume);
     if (content.isLocked()) {
       throw new Refused(
-          "%1$s is encrypted and locked, so nobody can see what lies on it; unlock it (lumeo lvm volume unlock %1$s), or grow the volume only"
-              .formatted(volume.fullName()));
+          "%s is encrypted and locked, so nobody can see what lies on it"
+              .formatted(volume.fullName()),
+          RemedyAction.UNLOCK_VOLUME
+              .of(volume.fullName())
+              .withInstruction("unlock it ({command}), or grow the volume only"));
     }
     if (content.ambivalent() || !isGrowable(content.type())) {
       throw new Refused(

@@ -2,6 +2,8 @@ package io.lumeo.lvm;
 
 import io.lumeo.lvm.HostState.Content;
 import io.lumeo.lvm.TargetStatus.ThinPool;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure.Busy;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
@@ -176,8 +178,10 @@ final class Guards {
     }
     if (hasMerge(volume)) {
       throw new Refused(
-          "%s has a merge to come or going on; to let it end, unmount it and run: lumeo lvm volume activate %s"
-              .formatted(volume.fullName(), volume.fullName()));
+          "%s has a merge to come or going on".formatted(volume.fullName()),
+          RemedyAction.ACTIVATE_VOLUME
+              .of(volume.fullName())
+              .withInstruction("to let it end, unmount it and run: {command}"));
     }
     if (volume.mergeFailed()) {
       throw new Refused(
@@ -200,12 +204,12 @@ final class Guards {
     if (volume.open().isYes()) {
       boolean isEncrypted = OwnTags.keyFileIn(volume.tags()).isPresent();
       throw new Busy(
-          "%s is in use; unmount it and %s"
-              .formatted(
-                  volume.fullName(),
-                  isEncrypted
-                      ? "lock it (lumeo lvm volume lock %s)".formatted(volume.fullName())
-                      : "close what has it open"));
+          "%s is in use".formatted(volume.fullName()),
+          isEncrypted
+              ? RemedyAction.LOCK_VOLUME
+                  .of(volume.fullName())
+                  .withInstruction("unmount it and lock it: {command}")
+              : Remedy.manual("unmount it and close what has it open"));
     }
   }
 

@@ -1,16 +1,16 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.problem.Remedy.manual;
 import static io.lumeo.storage.Words.quoted;
 
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Symptoms;
-import io.lumeo.storage.Trouble;
+import io.lumeo.storage.ProblemCollector;
 import java.util.List;
 
 /// What can be wrong with LVM on a host: its daemon, its backups, and moves that have not ended.
-record HostChecks(CheckedHost host, LvmBackups backups, Symptoms symptoms) {
+record HostChecks(CheckedHost host, LvmBackups backups, ProblemCollector problems) {
   /// Each change of a group adds files to the archive, and LVM reads all their names.
   private static final int ARCHIVED_FILES = 5_000;
 
@@ -35,8 +35,8 @@ record HostChecks(CheckedHost host, LvmBackups backups, Symptoms symptoms) {
     if (!wanted || (settings.monitoring() && settings.monitorAlive())) {
       return;
     }
-    symptoms.add(
-        Trouble.MONITOR_NOT_RUNNING,
+    problems.add(
+        ProblemCode.MONITOR_NOT_RUNNING,
         host.inventory().system(),
         settings.monitorAlive()
             ? "LVM is to extend things by itself, and activation/monitoring is 0"
@@ -56,15 +56,15 @@ record HostChecks(CheckedHost host, LvmBackups backups, Symptoms symptoms) {
     }
 
     if (!backups.enabled()) {
-      symptoms.add(
-          Trouble.BACKUPS_OFF,
+      problems.add(
+          ProblemCode.BACKUPS_OFF,
           host.inventory().system(),
           "LVM keeps no backups of its metadata: backup/backup is 0",
           List.of(manual("Set backup/backup to 1 in lvm.conf.")));
     }
     if (backups.archivedFiles() > ARCHIVED_FILES) {
-      symptoms.add(
-          Trouble.ARCHIVE_CROWDED,
+      problems.add(
+          ProblemCode.ARCHIVE_CROWDED,
           backups.archiveFolder(),
           "%d files lie in %s".formatted(backups.archivedFiles(), backups.archiveFolder()),
           List.of(manual("Lower backup/retain_days in lvm.conf, or delete the older files.")));
@@ -82,8 +82,8 @@ record HostChecks(CheckedHost host, LvmBackups backups, Symptoms symptoms) {
     if (sequence != null && sequence >= group.sequence()) {
       return;
     }
-    symptoms.add(
-        Trouble.BACKUP_OUTDATED,
+    problems.add(
+        ProblemCode.BACKUP_OUTDATED,
         group,
         sequence == null
             ? "there is no backup of the metadata of group %s in %s"
@@ -96,8 +96,8 @@ record HostChecks(CheckedHost host, LvmBackups backups, Symptoms symptoms) {
   private void moves(Pool group) {
     var moves = host.group(group).volumes().stream().filter(row -> row.attributes().isMove());
     for (var move : moves.map(VolumeRow::name).toList()) {
-      symptoms.add(
-          Trouble.MOVE_UNFINISHED,
+      problems.add(
+          ProblemCode.MOVE_UNFINISHED,
           group,
           "data are being moved in group %s (%s)".formatted(group.name(), move),
           List.of(

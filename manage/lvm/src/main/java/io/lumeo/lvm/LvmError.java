@@ -1,5 +1,6 @@
 package io.lumeo.lvm;
 
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
 import io.lumeo.storage.StorageFailure.CommandFailed;
@@ -82,8 +83,10 @@ enum LvmError {
                   .formatted(what));
       case WRONG_KEY ->
           new CommandFailed(
-              "%s failed, as the key in that file is another one; name the right file with 'lumeo lvm volume unlock GROUP/NAME --key-file FILE'"
-                  .formatted(what));
+              "%s failed, as the key in that file is another one".formatted(what),
+              RemedyAction.UNLOCK_VOLUME
+                  .of("GROUP/NAME", "FILE")
+                  .withInstruction("name the right file with '{command}'"));
       case ORIGIN_ACTIVE -> new Refused(text + "; remove its snapshots or deactivate it first");
       case SNAPSHOT_INVALID ->
           new Refused(text + "; it overflowed and its content is lost, remove it");

@@ -4,6 +4,7 @@ import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Difference;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.Progress;
@@ -319,8 +320,8 @@ final class LvmStepRunner implements StepRunner<Step> {
     for (var step : draft.steps()) {
       if (step.done() instanceof Condition.Merging merge && hasFailed(merge)) {
         return Optional.of(
-            "the merge of %s has failed, and its origin may be unreadable; keep all its snapshots, read the kernel's log and run: lumeo doctor"
-                .formatted(merge.name()));
+            "the merge of %s has failed, and its origin may be unreadable; keep all its snapshots, read the kernel's log and run: %s"
+                .formatted(merge.name(), RemedyAction.DIAGNOSE.of().command()));
       }
     }
     return Optional.empty();
@@ -360,8 +361,8 @@ final class LvmStepRunner implements StepRunner<Step> {
         return now.report()
             .volume(pool)
             .map(row ->
-                "%s has rejected a change that LVM has recorded, so their transaction ids differ; keep its volumes active and run: lumeo doctor"
-                    .formatted(row.fullName()));
+                "%s has rejected a change that LVM has recorded, so their transaction ids differ; keep its volumes active and run: %s"
+                    .formatted(row.fullName(), RemedyAction.DIAGNOSE.of().command()));
       }
     }
     return Optional.empty();

@@ -1,5 +1,6 @@
 package io.lumeo.lvm;
 
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.PoolRemedies;
 import io.lumeo.storage.PoolTraits;
 import java.util.Map;
@@ -16,14 +17,16 @@ public final class LvmTraits {
   private static final PoolRemedies REMEDIES =
       new PoolRemedies(
           Map.of(
-              "add-devices", "lumeo lvm group extend {name} {value}",
-              "extend-snapshot-store", "lumeo lvm snapshot extend {name} {value}",
-              "repair-pool-metadata", "lumeo lvm pool repair {name}",
-              "activate", "lumeo lvm volume activate {name}",
-              "maintain", "lumeo lvm maintain {value} {name}"),
+              "add-devices", RemedyAction.ADD_DEVICE,
+              "extend-snapshot-store", RemedyAction.EXTEND_SNAPSHOT_STORE,
+              "repair-pool-metadata", RemedyAction.REPAIR_LVM_POOL,
+              "activate", RemedyAction.ACTIVATE_VOLUME,
+              "maintain", RemedyAction.MAINTAIN_LVM),
           "Stop all that uses {name}, and start it with a check (\"A pool needs a check\" in the handbook).",
           null,
-          "Attach a blank disk and add it to group {name} (see 'lumeo lvm group extend --help').",
+          RemedyAction.EXPLAIN_ADD_DEVICE
+              .of()
+              .withInstruction("Attach a blank disk and add it to group {name} (see '{command}')."),
           "dmesg | grep -i -e device-mapper -e error");
 
   private LvmTraits() {}

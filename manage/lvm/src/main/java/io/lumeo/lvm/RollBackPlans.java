@@ -1,5 +1,6 @@
 package io.lumeo.lvm;
 
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Change.RollBack;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.OwnTags;
@@ -239,7 +240,7 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
 
   /// How to complete a deferred merge.
   static String completion(String volume) {
-    return "the merge into %1$s waits until %1$s is not in use: unmount it, then run: lumeo lvm volume activate %1$s"
-        .formatted(volume);
+    return "the merge into %s waits until %s is not in use: unmount it, then run: %s"
+        .formatted(volume, volume, RemedyAction.ACTIVATE_VOLUME.of(volume).command());
   }
 }

@@ -1,13 +1,13 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.problem.Remedy.manual;
 import static io.lumeo.storage.Words.quoted;
 
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.Health;
-import io.lumeo.storage.Symptoms;
-import io.lumeo.storage.Trouble;
+import io.lumeo.storage.ProblemCollector;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.util.List;
@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 /// The checks of snapshots that need what only LVM knows.
 ///
 /// @param ambiguousAtBoot as in [Checkup]
-record SnapshotChecks(CheckedHost host, Map<String, String> ambiguousAtBoot, Symptoms symptoms) {
+record SnapshotChecks(
+    CheckedHost host, Map<String, String> ambiguousAtBoot, ProblemCollector problems) {
   void run() {
     for (var volume : host.inventory().volumes()) {
       if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT && !hasFailedToMerge(volume)) {
@@ -42,7 +43,7 @@ record SnapshotChecks(CheckedHost host, Map<String, String> ambiguousAtBoot, Sym
   private void classic(Volume snapshot) {
     var state = snapshot.health().state();
     if (state == Health.State.INVALID || state == Health.State.FAILED) {
-      symptoms.add(Trouble.SNAPSHOT_INVALID, snapshot, snapshot.health().problem(), List.of());
+      problems.add(ProblemCode.SNAPSHOT_INVALID, snapshot, snapshot.health().reason(), List.of());
       return;
     }
     var store = snapshot.data();
@@ -60,7 +61,7 @@ record SnapshotChecks(CheckedHost host, Map<String, String> ambiguousAtBoot, Sym
         extent == 0 ? 0 : CowStore.of(host.row(snapshot.uuid()), extent).largestExtents() * extent;
     if (largest > 0 && store.sizeBytes() >= largest) {
       // Every block of the origin fits into it.
-      symptoms.ruleOut(Trouble.SNAPSHOT_FULL, snapshot.uuid());
+      problems.ruleOut(ProblemCode.SNAPSHOT_FULL, snapshot.uuid());
     } else {
       notExtended(snapshot, store, largest);
     }
@@ -77,8 +78,8 @@ record SnapshotChecks(CheckedHost host, Map<String, String> ambiguousAtBoot, Sym
         settings.snapshots().on()
             ? host.maintain(snapshot.uuid(), Maintenance.MONITOR)
             : host.advisor().extendStore(snapshot, largest - store.sizeBytes());
-    symptoms.add(
-        Trouble.SNAPSHOT_NOT_EXTENDED,
+    problems.add(
+        ProblemCode.SNAPSHOT_NOT_EXTENDED,
         snapshot,
         "nothing extends the store of snapshot %s: %s".formatted(name, whyNot(settings, monitored)),
         advice);
@@ -95,8 +96,8 @@ record SnapshotChecks(CheckedHost host, Map<String, String> ambiguousAtBoot, Sym
 
   private void ofThin(Volume snapshot, Volume origin) {
     var name = name(snapshot);
-    symptoms.add(
-        Trouble.CLASSIC_SNAPSHOT_OF_THIN,
+    problems.add(
+        ProblemCode.CLASSIC_SNAPSHOT_OF_THIN,
         snapshot,
         "%s is a classic snapshot of the thin volume %s".formatted(name, name(origin)),
         host.advisor().remove(snapshot));
@@ -106,8 +107,8 @@ record SnapshotChecks(CheckedHost host, Map<String, String> ambiguousAtBoot, Sym
 
   private void ambiguous(Volume origin, String reference) {
     var name = name(origin);
-    symptoms.add(
-        Trouble.AMBIGUOUS_AT_BOOT,
+    problems.add(
+        ProblemCode.AMBIGUOUS_AT_BOOT,
         origin,
         "%s matches both %s and a snapshot or clone that is activated at boot"
             .formatted(reference, name),
@@ -117,15 +118,16 @@ record SnapshotChecks(CheckedHost host, Map<String, String> ambiguousAtBoot, Sym
   private void merging(Volume snapshot) {
     var row = host.row(snapshot.uuid());
     if (row.mergeFailed() || Diagnosis.isMerging(row)) {
-      Stream.of(Trouble.SNAPSHOT_INVALID, Trouble.VOLUME_FAILED, Trouble.VOLUME_DEGRADED)
-          .forEach(trouble -> symptoms.ruleOut(trouble, snapshot.uuid()));
+      Stream.of(
+              ProblemCode.SNAPSHOT_INVALID, ProblemCode.VOLUME_FAILED, ProblemCode.VOLUME_DEGRADED)
+          .forEach(code -> problems.ruleOut(code, snapshot.uuid()));
     }
     if (row.mergeFailed()) {
-      symptoms.ruleOut(Trouble.SNAPSHOT_FULL, snapshot.uuid());
-      symptoms.add(
-          Trouble.MERGE_FAILED,
+      problems.ruleOut(ProblemCode.SNAPSHOT_FULL, snapshot.uuid());
+      problems.add(
+          ProblemCode.MERGE_FAILED,
           snapshot,
-          snapshot.health().problem(),
+          snapshot.health().reason(),
           List.of(
               host.look("dmesg"),
               host.look("lvs -a -o+lv_merge_failed,origin " + quoted(row.group()))));
@@ -136,8 +138,8 @@ record SnapshotChecks(CheckedHost host, Map<String, String> ambiguousAtBoot, Sym
 
   private void mergeWaits(Volume snapshot) {
     var origin = host.originOf(snapshot);
-    symptoms.add(
-        Trouble.MERGE_WAITING,
+    problems.add(
+        ProblemCode.MERGE_WAITING,
         snapshot,
         "snapshot %s is to be merged into %s, and is not yet"
             .formatted(name(snapshot), origin.map(this::name).orElse("its origin")),

@@ -1,5 +1,6 @@
 package io.lumeo.lvm;
 
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Change.CreateClone;
 import io.lumeo.storage.Change.CreateSnapshot;
 import io.lumeo.storage.Change.ExtendSnapshotStore;
@@ -206,8 +207,8 @@ record SnapshotPlans(PlanContext context, PlanBuilder builder) {
     tags.add(OwnTags.CLONE);
     return thin(source, change.name(), change.active(), false, tags, "clone")
         .note(
-            "a file system on it has the UUID of its source; to have it at boot, give it a new UUID, then: lumeo lvm maintain autoactivate %s",
-            context.in(change.name()))
+            "a file system on it has the UUID of its source; to have it at boot, give it a new UUID, then: %s",
+            RemedyAction.MAINTAIN_LVM.of("autoactivate", context.in(change.name())).command())
         .build();
   }
 

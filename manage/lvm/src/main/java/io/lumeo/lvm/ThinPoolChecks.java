@@ -1,21 +1,21 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.problem.Remedy.manual;
 import static io.lumeo.storage.Words.percent;
 import static io.lumeo.storage.Words.quoted;
 import static io.lumeo.storage.Words.roughBytes;
 
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Symptoms;
-import io.lumeo.storage.Trouble;
+import io.lumeo.storage.ProblemCollector;
 import io.lumeo.storage.Volume;
 import java.util.List;
 import java.util.stream.Stream;
 
 /// The checks of thin pools that need what only LVM knows.
-record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
+record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
   void run() {
     for (var pool : host.inventory().pools()) {
       if (pool.isThin() && isOurs(pool)) {
@@ -25,8 +25,8 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
         spare(pool);
         settings(pool);
       } else if (pool.isThin()) {
-        symptoms.ruleOut(Trouble.POOL_NOT_WATCHED, pool.uuid());
-        symptoms.ruleOut(Trouble.POOL_METADATA_FILLS_FIRST, pool.uuid());
+        problems.ruleOut(ProblemCode.POOL_NOT_WATCHED, pool.uuid());
+        problems.ruleOut(ProblemCode.POOL_METADATA_FILLS_FIRST, pool.uuid());
       }
     }
   }
@@ -38,24 +38,24 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
 
   /// A pool's health does not tell a mark for a check from a lost mirror or from full metadata.
   private void health(Pool pool) {
-    var reason = pool.health().problem();
+    var reason = pool.health().reason();
     var state = pool.health().state();
     boolean isMarked = host.state().needsCheck(host.row(pool.uuid()));
     if (state == Health.State.UNKNOWN) {
-      symptoms.add(
-          Trouble.POOL_INACTIVE,
+      problems.add(
+          ProblemCode.POOL_INACTIVE,
           pool,
           reason,
           List.of(
               manual(
                   "It starts when one of its volumes is activated. If that fails, see \"A pool's metadata is damaged\" in the handbook.")));
     } else if (isMarked && (state == Health.State.DEGRADED || state == Health.State.READ_ONLY)) {
-      symptoms.add(Trouble.POOL_NEEDS_CHECK, pool, reason, List.of());
-      symptoms.ruleOut(Trouble.POOL_READ_ONLY, pool.uuid());
+      problems.add(ProblemCode.POOL_NEEDS_CHECK, pool, reason, List.of());
+      problems.ruleOut(ProblemCode.POOL_READ_ONLY, pool.uuid());
     } else if (state == Health.State.DEGRADED) {
-      symptoms.add(
-          Trouble.VOLUME_DEGRADED, pool, reason, VolumeChecks.redundancy(host, name(pool)));
-      symptoms.ruleOut(Trouble.POOL_NEEDS_CHECK, pool.uuid());
+      problems.add(
+          ProblemCode.VOLUME_DEGRADED, pool, reason, VolumeChecks.redundancy(host, name(pool)));
+      problems.ruleOut(ProblemCode.POOL_NEEDS_CHECK, pool.uuid());
     }
   }
 
@@ -69,7 +69,7 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
       return;
     }
     if (!host.state().settings().monitorAlive()) {
-      symptoms.ruleOut(Trouble.POOL_NOT_WATCHED, pool.uuid()); // that is told once, of the host
+      problems.ruleOut(ProblemCode.POOL_NOT_WATCHED, pool.uuid()); // that is told once, of the host
     }
     if (self.watched() && pool.data().ratio() * 100 > self.thresholdPercent() + 2) {
       overdue(pool, self);
@@ -89,8 +89,8 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
     if (promised <= pool.data().sizeBytes()) {
       return;
     }
-    symptoms.add(
-        Trouble.POOL_OVER_PROVISIONED,
+    problems.add(
+        ProblemCode.POOL_OVER_PROVISIONED,
         pool,
         "pool %s has %s and has promised %s to its volumes, and LVM does not extend it"
             .formatted(name(pool), roughBytes(pool.data().sizeBytes()), roughBytes(promised)),
@@ -101,8 +101,8 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
   }
 
   private void overdue(Pool pool, Pool.SelfExtension self) {
-    symptoms.add(
-        Trouble.POOL_NOT_EXTENDED,
+    problems.add(
+        ProblemCode.POOL_NOT_EXTENDED,
         pool,
         "pool %s is %s full and LVM should have extended it at %d %%"
             .formatted(name(pool), percent(pool.data().ratio()), self.thresholdPercent()),
@@ -115,8 +115,8 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
   private void overPromised(Pool pool, long promised) {
     long reachable = pool.data().sizeBytes() + group(pool).data().freeBytes();
     if (promised > reachable) {
-      symptoms.add(
-          Trouble.POOL_OVER_PROVISIONED,
+      problems.add(
+          ProblemCode.POOL_OVER_PROVISIONED,
           pool,
           true,
           "pool %s has promised %s to its volumes, and with all of its group it has %s"
@@ -130,16 +130,16 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
   private void settings(Pool pool) {
     var name = name(pool);
     if (host.row(pool.uuid()).discards().equals("ignore")) {
-      symptoms.add(
-          Trouble.DISCARDS_IGNORED,
+      problems.add(
+          ProblemCode.DISCARDS_IGNORED,
           pool,
           "pool %s ignores discards".formatted(name),
           host.advisor().propose(new Change.SetDiscards(pool.uuid(), "passdown")));
     }
     if (host.state().status().get(pool.uuid()) instanceof TargetStatus.ThinPool running
         && running.metadataSnapshotHeld()) {
-      symptoms.add(
-          Trouble.METADATA_SNAPSHOT_HELD,
+      problems.add(
+          ProblemCode.METADATA_SNAPSHOT_HELD,
           pool,
           "somebody has reserved a metadata snapshot of pool %s".formatted(name),
           List.of(
@@ -159,8 +159,8 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
     }
     var reported = row.segments().getFirst().transactionId();
     var name = name(pool);
-    symptoms.add(
-        Trouble.TRANSACTION_ID_MISMATCH,
+    problems.add(
+        ProblemCode.TRANSACTION_ID_MISMATCH,
         pool,
         "pool %s is at transaction %d and LVM's metadata at %d"
             .formatted(name, running.transactionId(), reported.orElse(0)),
@@ -177,8 +177,8 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
     }
     var name = name(pool);
     var group = group(pool).name();
-    symptoms.add(
-        Trouble.NO_METADATA_SPARE,
+    problems.add(
+        ProblemCode.NO_METADATA_SPARE,
         pool,
         spare == 0
             ? "group %s has no spare for the metadata of pool %s".formatted(group, name)

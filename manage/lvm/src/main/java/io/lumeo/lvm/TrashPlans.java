@@ -1,5 +1,6 @@
 package io.lumeo.lvm;
 
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Change.Delete;
 import io.lumeo.storage.Change.Purge;
 import io.lumeo.storage.Change.RestoreFromTrash;
@@ -124,14 +125,19 @@ record TrashPlans(PlanContext context, PlanBuilder builder) {
   private static void checkUnmodified(VolumeRow volume) throws Refused {
     if (volume.tags().contains(OwnTags.TRASH_READ_ONLY) && !volume.readOnly()) {
       throw new Refused(
-          "%s was made writable in the trash and may hold new data; take it out: lumeo trash restore %s"
-              .formatted(volume.fullName(), volume.fullName()));
+          "%s was made writable in the trash and may hold new data".formatted(volume.fullName()),
+          RemedyAction.RESTORE_FROM_TRASH
+              .of(volume.fullName())
+              .withInstruction("take it out: {command}"));
     }
     // LVM knows no trash, so a manual rename counts as a restore.
     if (OwnTags.isRenamedInTrash(volume.name(), volume.tags())) {
       throw new Refused(
-          "%s was given a name since it went to the trash, so somebody wants it; take it out: lumeo trash restore %s"
-              .formatted(volume.fullName(), volume.fullName()));
+          "%s was given a name since it went to the trash, so somebody wants it"
+              .formatted(volume.fullName()),
+          RemedyAction.RESTORE_FROM_TRASH
+              .of(volume.fullName())
+              .withInstruction("take it out: {command}"));
     }
   }
 
@@ -191,8 +197,10 @@ record TrashPlans(PlanContext context, PlanBuilder builder) {
                         .formatted(volume.fullName())));
     if (context.id().moment().isBefore(until)) {
       throw new Refused(
-          "%s stays in the trash until %s; if its space is needed now: lumeo trash purge %s"
-              .formatted(volume.fullName(), until, volume.fullName()));
+          "%s stays in the trash until %s".formatted(volume.fullName(), until),
+          RemedyAction.PURGE_FROM_TRASH
+              .of(volume.fullName())
+              .withInstruction("if its space is needed now: {command}"));
     }
   }
 }

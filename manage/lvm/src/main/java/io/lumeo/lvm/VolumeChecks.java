@@ -1,24 +1,24 @@
 package io.lumeo.lvm;
 
-import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.problem.Remedy.manual;
 import static io.lumeo.storage.Words.quoted;
 import static io.lumeo.storage.Words.roughBytes;
 
 import io.lumeo.lvm.HostState.Content;
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Symptoms;
-import io.lumeo.storage.Trouble;
+import io.lumeo.storage.ProblemCollector;
 import io.lumeo.storage.Volume;
 import java.util.List;
 import java.util.Optional;
 
 /// The checks of volumes that need what only LVM knows.
-record VolumeChecks(CheckedHost host, Symptoms symptoms) {
+record VolumeChecks(CheckedHost host, ProblemCollector problems) {
   void run() {
     for (var volume : host.inventory().volumes()) {
       repairCopy(volume);
@@ -28,7 +28,7 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
   }
 
   /// Only a person can tell whether a device is gone for good.
-  static List<Advice> redundancy(CheckedHost host, String name) {
+  static List<Remedy> redundancy(CheckedHost host, String name) {
     return List.of(
         host.look("lvs -o+lv_health_status,raid_mismatch_count " + quoted(name)),
         manual(
@@ -38,8 +38,8 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
   private void repairCopy(Volume volume) {
     var name = name(volume);
     if (volume.tags().contains(OwnTags.REPAIRED) || volume.name().matches(".*_meta[0-9]+")) {
-      symptoms.add(
-          Trouble.REPAIR_COPY_KEPT,
+      problems.add(
+          ProblemCode.REPAIR_COPY_KEPT,
           volume,
           "%s is the metadata that a pool had before it was repaired".formatted(name),
           List.of(manual("Then remove it; see lvremove(8).")));
@@ -49,24 +49,24 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
   private void state(Volume volume, VolumeRow row) {
     var name = name(volume);
     if (row.suspended().isYes()) {
-      symptoms.ruleOut(Trouble.VOLUME_DEGRADED, volume.uuid());
-      symptoms.ruleOut(Trouble.VOLUME_FAILED, volume.uuid());
-      symptoms.add(
-          Trouble.VOLUME_SUSPENDED,
+      problems.ruleOut(ProblemCode.VOLUME_DEGRADED, volume.uuid());
+      problems.ruleOut(ProblemCode.VOLUME_FAILED, volume.uuid());
+      problems.add(
+          ProblemCode.VOLUME_SUSPENDED,
           volume,
           volume.health().state() == Health.State.DEGRADED
-              ? volume.health().problem()
+              ? volume.health().reason()
               : "%s is suspended".formatted(name),
           List.of(
               host.look("dmsetup info " + quoted(row.deviceName())),
               manual("If what suspended it no longer runs, resume it; see dmsetup(8).")));
     } else if (volume.health().state() == Health.State.DEGRADED && !volume.isSnapshot()) {
-      symptoms.add(
-          Trouble.VOLUME_DEGRADED, volume, volume.health().problem(), redundancy(host, name));
+      problems.add(
+          ProblemCode.VOLUME_DEGRADED, volume, volume.health().reason(), redundancy(host, name));
     }
     if (row.skipsActivation() && !volume.isSnapshot() && !mayPassForAnother(volume)) {
-      symptoms.add(
-          Trouble.ACTIVATION_SKIPPED,
+      problems.add(
+          ProblemCode.ACTIVATION_SKIPPED,
           volume,
           "%s is marked to be skipped when volumes are activated".formatted(name),
           host.maintain(volume.uuid(), Maintenance.AUTOACTIVATE));
@@ -76,8 +76,8 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
   private void content(Volume volume, Content content) {
     var name = name(volume);
     if (content.ambivalent()) {
-      symptoms.add(
-          Trouble.SIGNATURES_AMBIGUOUS,
+      problems.add(
+          ProblemCode.SIGNATURES_AMBIGUOUS,
           volume,
           "%s bears the signatures of several file systems".formatted(name),
           List.of(host.look("wipefs --no-act " + quoted("/dev/" + name))));
@@ -113,8 +113,8 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
         || volume.isSnapshot()) {
       return;
     }
-    symptoms.add(
-        Trouble.MOUNTED_READ_ONLY,
+    problems.add(
+        ProblemCode.MOUNTED_READ_ONLY,
         volume,
         "%s could be written and is mounted read-only at %s"
             .formatted(name(volume), fileSystem.mountPoint()),
@@ -139,8 +139,8 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
       // The rest is too small for the file system to use.
       return;
     }
-    symptoms.add(
-        Trouble.FILE_SYSTEM_BEHIND,
+    problems.add(
+        ProblemCode.FILE_SYSTEM_BEHIND,
         volume,
         "%s has %s and its %s file system only %s"
             .formatted(

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Symptom;
-import io.lumeo.storage.Trouble;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.Transcript;
 import java.nio.file.Path;
@@ -108,13 +108,13 @@ class CheckupTest {
             inventory,
             change -> new Plan("", "", change, "", 0, List.of(), steps, List.of(), List.of()),
             List.of());
-    var symptoms = sick.diagnose(advisor).symptoms();
-    assertThat(symptoms)
-        .filteredOn(symptom -> (symptom.object() + symptom.detail()).contains("/dev/x"))
+    var problems = sick.diagnose(advisor).problems();
+    assertThat(problems)
+        .filteredOn(problem -> (problem.subject() + problem.detail()).contains("/dev/x"))
         .hasSize(faults.size() + warnings.size());
-    assertThat(symptoms)
-        .filteredOn(symptom -> symptom.trouble() == Trouble.FILE_SYSTEM_BEHIND)
-        .extracting(Symptom::subject)
+    assertThat(problems)
+        .filteredOn(problem -> problem.code() == ProblemCode.FILE_SYSTEM_BEHIND)
+        .extracting(Problem::subjectId)
         .contains(inventory.volume("main/grown").orElseThrow().uuid());
   }
 

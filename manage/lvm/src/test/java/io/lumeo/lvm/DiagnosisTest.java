@@ -26,7 +26,7 @@ class DiagnosisTest {
       value = {
         "Fail                                                         | FAILED       | repair",
         "1 1/2 3/4 - ro discard_passdown queue_if_no_space needs_check| READ_ONLY    | clear-needs-check",
-        "1 1/2 3/4 - ro discard_passdown queue_if_no_space -          | READ_ONLY    | --metadata",
+        "1 1/2 3/4 - ro discard_passdown queue_if_no_space -          | READ_ONLY    | extend-pool-metadata",
         "1 1/2 4/4 - out_of_data_space x queue_if_no_space -          | OUT_OF_SPACE | wait",
         "1 1/2 4/4 - out_of_data_space x error_if_no_space -          | OUT_OF_SPACE | writes fail",
         "1 1/2 3/4 - rw discard_passdown queue_if_no_space needs_check| DEGRADED     | clear-needs-check",
@@ -43,8 +43,8 @@ class DiagnosisTest {
   @CsvSource({
     "failed, FAILED, repair",
     "error, FAILED, repair",
-    "out_of_data, OUT_OF_SPACE, --data",
-    "metadata_read_only, READ_ONLY, --metadata",
+    "out_of_data, OUT_OF_SPACE, extend-pool-data",
+    "metadata_read_only, READ_ONLY, extend-pool-metadata",
     "partial, FAILED, device",
   })
   void withoutTheKernelAPoolIsWhatLvmSays(String status, State state, String reason) {
@@ -55,9 +55,7 @@ class DiagnosisTest {
   @Test
   void aPoolThatIsNotActiveIsNotKnown() {
     assertSays(
-        Diagnosis.ofPool(volume(Map.of("lv_name", "p")), null),
-        State.UNKNOWN,
-        "lumeo lvm volume activate");
+        Diagnosis.ofPool(volume(Map.of("lv_name", "p")), null), State.UNKNOWN, "activate-volume");
     assertSays(
         Diagnosis.ofPool(
             volume(
@@ -239,7 +237,7 @@ class DiagnosisTest {
 
   private static void assertSays(Health health, State state, String reason) {
     assertThat(health.state()).isEqualTo(state);
-    assertThat(health.reason()).contains(reason).doesNotContain("\n").doesNotEndWith(".");
+    assertThat(health.message()).contains(reason).doesNotContain("\n").doesNotEndWith(".");
   }
 
   private static Inventory inventory(Map<String, String> groupFields, VolumeRow... volumes) {

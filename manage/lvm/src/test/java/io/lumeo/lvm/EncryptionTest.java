@@ -185,7 +185,7 @@ class EncryptionTest {
     assertThatThrownBy(() -> system.inspect(request(snapshot), Progress.none()))
         .isInstanceOf(StorageFailure.Unsupported.class)
         .hasMessageContaining("vg/night is encrypted, and nothing can be said")
-        .hasMessageContaining("lumeo lvm volume unlock vg/home --key-file FILE");
+        .hasMessageContaining("unlock-volume vg/home FILE");
     assertThat(host.volumes).as("the clone is gone").hasSize(3);
   }
 

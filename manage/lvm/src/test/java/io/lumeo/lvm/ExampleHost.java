@@ -197,7 +197,7 @@ final class ExampleHost {
     var dead = inventory.volume("main/over-snap").orElseThrow();
     assertThat(dead.origin()).isEqualTo(inventory.volume("main/over").orElseThrow().uuid());
     assertThat(dead.health().state()).isEqualTo(Health.State.INVALID);
-    assertThat(dead.health().reason()).contains("main/over-snap").contains("lvremove(8)");
+    assertThat(dead.health().message()).contains("main/over-snap").contains("lvremove(8)");
     assertThat(dead.can(Capability.ROLL_BACK)).isFalse();
     assertThat(dead.data().ratio()).isEqualTo(1);
   }

@@ -125,7 +125,7 @@ class GuardsTest {
     guard(
         "whatIsUnlockedIsNotDeactivated",
         Busy.class,
-        "unmount it and lock it (lumeo lvm volume lock vg/a)",
+        "unmount it and lock it: lock-volume vg/a",
         h ->
             new Change.Activate(
                 h.thick("a", 10).encrypted("", "").tagged(OwnTags.keyFile(KEY)).uuid, false));
@@ -651,7 +651,7 @@ class GuardsTest {
     guard(
         "whatAsksForAKeyThatNobodyKnowsOfIsNotGrown",
         Refused.class,
-        "lumeo lvm volume unlock vg/a --key-file FILE",
+        "unlock-volume vg/a FILE",
         h -> extend(h.thick("a", 10).encrypted("ext4", "/a"), 80 * MIB));
     guard(
         "whatIsEncryptedIsNotExtendedWithoutItsTool",

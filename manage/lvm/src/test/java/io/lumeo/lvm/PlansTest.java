@@ -513,7 +513,7 @@ class PlansTest {
     assertThat(outcome.pending())
         .containsExactly(
             "the merge into vg/data waits until vg/data is not in use: unmount it, then run:"
-                + " lumeo lvm volume activate vg/data");
+                + " activate-volume vg/data");
     assertThatThrownBy(() -> apply(new Change.Activate(data.uuid, true)))
         .isInstanceOf(StorageFailure.Busy.class);
     data.mount = "";

@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Change.BeginCopy;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
@@ -31,7 +32,8 @@ record PoolCopies(PoolState state, PoolDrafting draft) {
   private static void zeroesNewBlocks(PoolSummary pool) throws Refused {
     if (!pool.options().zeroNewBlocks()) {
       throw new Refused(
-          "the pool does not zero new blocks, so a copy there would show what others have deleted; let it: lumeo pool set --zero-new-blocks");
+          "the pool does not zero new blocks, so a copy there would show what others have deleted",
+          RemedyAction.ENABLE_ZEROING.of().withInstruction("let it: {command}"));
     }
   }
 

@@ -1,6 +1,8 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.ProblemSource;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
 import io.lumeo.storage.StorageFailure.Cancelled;
@@ -20,32 +22,30 @@ public final class PoolFailures {
   ///
   /// @param what could not be done: `take snapshot 'day'`
   public static StorageFailure of(String what, IOException failure) {
-    var text = "could not %s: %s".formatted(what, line(failure));
+    var text = "could not %s: %s".formatted(what, ProblemSource.problemOf(failure).detail());
     return switch (failure) {
       case StorageException known -> of(text, known);
       case InterruptedIOException _ -> new Cancelled(text);
-      default -> new CommandFailed(text, failure);
+      default ->
+          new CommandFailed(
+              text, failure, ProblemSource.problemOf(failure).remedies().toArray(Remedy[]::new));
     };
   }
 
   private static StorageFailure of(String text, StorageException failure) {
+    var remedies = failure.problem().remedies().toArray(Remedy[]::new);
     return switch (failure) {
-      case StorageException.NotFound _ -> new NotFound(text);
-      case StorageException.Busy _ -> new Busy(text);
-      case StorageException.OutOfSpace _ -> new OutOfSpace(text, 0);
-      case StorageException.Unsupported _ -> new Unsupported(text);
-      case StorageException.AlreadyExists _ -> new StorageFailure.AlreadyExists(text);
+      case StorageException.NotFound _ -> new NotFound(text, remedies);
+      case StorageException.Busy _ -> new Busy(text, remedies);
+      case StorageException.OutOfSpace _ -> new OutOfSpace(text, 0, remedies);
+      case StorageException.Unsupported _ -> new Unsupported(text, remedies);
+      case StorageException.AlreadyExists _ -> new StorageFailure.AlreadyExists(text, remedies);
       case StorageException.InvalidArgument _, StorageException.OutOfRange _ ->
-          new StorageFailure.InvalidArgument(text);
-      case StorageException.Denied _ -> new StorageFailure.Denied(text);
-      case StorageException.ReadOnly _ -> new StorageFailure.ReadOnly(text);
-      case StorageException.Damaged _ -> new StorageFailure.Damaged(text, failure);
-      case StorageException.Failed _ -> new Unreachable(text, failure);
+          new StorageFailure.InvalidArgument(text, remedies);
+      case StorageException.Denied _ -> new StorageFailure.Denied(text, remedies);
+      case StorageException.ReadOnly _ -> new StorageFailure.ReadOnly(text, remedies);
+      case StorageException.Damaged _ -> new StorageFailure.Damaged(text, failure, remedies);
+      case StorageException.Failed _ -> new Unreachable(text, failure, remedies);
     };
-  }
-
-  private static String line(IOException failure) {
-    var message = failure.getMessage();
-    return message == null ? failure.getClass().getSimpleName() : message;
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
@@ -52,7 +53,8 @@ final class PoolGuards {
 
   static void canBeChanged(PoolSummary pool) throws Refused {
     if (!pool.canBeChanged()) {
-      throw new StorageFailure.ReadOnly(pool.health().reason());
+      throw new StorageFailure.ReadOnly(
+          pool.health().reason(), pool.health().remedies().toArray(Remedy[]::new));
     }
   }
 
@@ -61,7 +63,10 @@ final class PoolGuards {
   static void hasRoom(PoolSummary pool) throws OutOfSpace {
     var mode = pool.status().mode();
     if (mode == PoolMode.OUT_OF_DATA_SPACE || mode == PoolMode.OUT_OF_METADATA_SPACE) {
-      throw new OutOfSpace(pool.health().reason(), pool.status().dataBlockBytes());
+      throw new OutOfSpace(
+          pool.health().reason(),
+          pool.status().dataBlockBytes(),
+          pool.health().remedies().toArray(Remedy[]::new));
     }
   }
 

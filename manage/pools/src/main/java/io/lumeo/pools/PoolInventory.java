@@ -1,5 +1,7 @@
 package io.lumeo.pools;
 
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
@@ -37,10 +39,10 @@ final class PoolInventory {
           null,
           SnapshotNames.PLAIN,
           new PoolRemedies(
-              Map.of("activate", "lumeo up {value}"),
+              Map.of("activate", RemedyAction.SERVE_POOL),
               "Stop who has the pool open; its check says how to go on.",
-              "lumeo pool check",
-              "Make room on the file system that holds the files of {name}."));
+              RemedyAction.CHECK_POOL.of().readOnly(),
+              Remedy.manual("Make room on the file system that holds the files of {name}.")));
 
   private static final int LEAST_THRESHOLD = 50;
   private static final int LARGEST_THRESHOLD = 99;

@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.Activate;
 import io.lumeo.storage.Change.CreateClone;
@@ -95,13 +96,19 @@ final class PoolPlanner {
       case Change.CompleteCopy c -> new PoolCopies(state, draft).seal(c.volume(), true);
       case Change.CreateThinPool _ ->
           throw new Unsupported(
-              "a Lumeo pool holds volumes and no other pools; make a pool of its own with 'lumeo pool create'");
+              "a Lumeo pool holds volumes and no other pools",
+              RemedyAction.CREATE_POOL
+                  .of()
+                  .withInstruction("make a pool of its own with '{command}'"));
       case Change.GrowFileSystem _ -> throw seesNoFileSystems();
       case Change.ExtendSnapshotStore _ -> throw hasNoClassicSnapshots();
       case Change.Unlock _, Change.Lock _ -> throw encryptsNothing();
       case Change.RepairPoolMetadata _ ->
           throw new Unsupported(
-              "a Lumeo pool is not repaired while it is open; stop who has it open and look at it with 'lumeo pool check'");
+              "a Lumeo pool is not repaired while it is open",
+              RemedyAction.CHECK_POOL
+                  .of()
+                  .withInstruction("stop who has it open and look at it with '{command}'"));
       case Change.AddDevices _ ->
           throw new Unsupported(
               "a Lumeo pool has one device for data and one for metadata and takes no more; extend those");

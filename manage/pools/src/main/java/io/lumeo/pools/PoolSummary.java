@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Health;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
@@ -28,28 +29,52 @@ record PoolSummary(
     if (status.needsCheck() && status.mode() != PoolMode.FAIL) {
       return new Health(
           Health.State.READ_ONLY,
-          "the pool needs a check and takes no writes; stop who has it open, then 'lumeo pool check --clear-needs-check'");
+          "the pool needs a check and takes no writes",
+          RemedyAction.CLEAR_NEEDS_CHECK
+              .of()
+              .withInstruction("stop who has it open, then '{command}'"));
     }
     return switch (status.mode()) {
       case WRITE -> Health.ok();
       case FAIL ->
           new Health(
               Health.State.FAILED,
-              "the pool has failed and does nothing more; stop who has it open, then check it with 'lumeo pool check'");
+              "the pool has failed and does nothing more",
+              RemedyAction.CHECK_POOL
+                  .of()
+                  .withInstruction("stop who has it open, then check it with '{command}'"));
       case OUT_OF_DATA_SPACE ->
           new Health(
               Health.State.OUT_OF_SPACE,
-              "no data block is free, so writes that need one wait or fail; extend the data with 'lumeo pool extend --data +SIZE', or free space with 'lumeo trash purge NAME' or 'lumeo volume delete NAME --now'");
+              "no data block is free, so writes that need one wait or fail",
+              RemedyAction.EXTEND_POOL_DATA
+                  .of("", "+SIZE")
+                  .withInstruction("extend the data with '{command}'"),
+              RemedyAction.PURGE_FROM_TRASH
+                  .of("NAME")
+                  .withInstruction("or free space with '{command}'"),
+              RemedyAction.DELETE_VOLUME.of("NAME").withInstruction("or with '{command}'"));
       case OUT_OF_METADATA_SPACE ->
           new Health(
               Health.State.OUT_OF_SPACE,
-              "no metadata block is free, so nothing can be written anew; extend the metadata with 'lumeo pool extend --metadata +SIZE'");
+              "no metadata block is free, so nothing can be written anew",
+              RemedyAction.EXTEND_POOL_METADATA
+                  .of("", "+SIZE")
+                  .withInstruction("extend the metadata with '{command}'"));
       case READ_ONLY ->
-          new Health(
-              Health.State.READ_ONLY,
-              options.readOnly()
-                  ? "the pool is read-only, as its options say; 'lumeo pool set --read-only false' ends that at the next opening"
-                  : "the pool takes no writes since a commit failed; stop who has it open and check it with 'lumeo pool check'");
+          options.readOnly()
+              ? new Health(
+                  Health.State.READ_ONLY,
+                  "the pool is read-only, as its options say",
+                  RemedyAction.ENABLE_WRITES
+                      .of()
+                      .withInstruction("'{command}' ends that at the next opening"))
+              : new Health(
+                  Health.State.READ_ONLY,
+                  "the pool takes no writes since a commit failed",
+                  RemedyAction.CHECK_POOL
+                      .of()
+                      .withInstruction("stop who has it open and check it with '{command}'"));
     };
   }
 

@@ -250,7 +250,7 @@ class CopiesBetweenPoolsTest {
     var snapshot = here.snapshot("s");
     assertThatThrownBy(() -> copy(snapshot, Progress.none()))
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("--zero-new-blocks");
+        .hasMessageContaining("enable-zeroing");
   }
 
   @Test

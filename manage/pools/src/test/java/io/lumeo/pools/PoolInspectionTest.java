@@ -141,7 +141,7 @@ class PoolInspectionTest {
   void aHostThatLooksIntoNothingSaysWhatToDo() {
     assertThatThrownBy(() -> pool.system.inspect(request, Progress.none()))
         .isInstanceOf(Unsupported.class)
-        .hasMessageContaining("lumeo volume mount");
+        .hasMessageContaining("mount-volume");
   }
 
   @Test

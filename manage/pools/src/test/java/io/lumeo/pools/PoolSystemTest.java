@@ -13,6 +13,7 @@ import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.StoreSize;
 import io.lumeo.storage.Change.WithFileSystem;
 import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.ChangeRemedies;
 import io.lumeo.storage.DataLoss;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
@@ -385,7 +386,7 @@ class PoolSystemTest {
     assertThatThrownBy(() -> pool.system.plan(snapshot(v, "s")))
         .isInstanceOfSatisfying(
             OutOfSpace.class, failure -> assertThat(failure.missingBytes()).isEqualTo(BLOCK))
-        .hasMessage(health.reason());
+        .hasMessage(health.message());
     pool.apply(new Change.ExtendPoolData(pool.pool(), 32 * MIB));
     pool.apply(snapshot(v, "s"));
     assertThat(pool.has("s")).isTrue();
@@ -651,7 +652,7 @@ class PoolSystemTest {
     var advice =
         new Advisor(seen, pool.system::preview, List.of()).makeRoom(seen.pools().getFirst());
     pool.apply(new Change.RestoreFromTrash(v));
-    assertRefused(advice.getLast().change(), Refused.class, "no longer in the trash");
+    assertRefused(ChangeRemedies.change(advice.getLast()), Refused.class, "no longer in the trash");
   }
 
   @Test
@@ -1114,7 +1115,7 @@ class PoolSystemTest {
     var none = new PoolState.Index(List.of(), _ -> "", Map.of());
     var inventory = PoolInventory.of("s", new PoolState(pool, none, List.of(), NOW));
     var health = inventory.pools().getFirst().health();
-    assertThat(health.isOk() || !health.reason().isEmpty()).isTrue();
+    assertThat(health.isOk() || !health.message().isEmpty()).isTrue();
     return health.state();
   }
 }

@@ -1,5 +1,8 @@
 package io.lumeo.storage;
 
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,7 +15,6 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,20 +34,12 @@ public final class Advisor {
   /// Sizes are multiples of this where no group has extents.
   private static final long OWN_UNIT_BYTES = 1 << 20;
 
-  /// Precedes the command in which a text ends.
-  private static final String BEFORE_COMMAND = ": lumeo ";
-
-  /// A clause that mentions a command in quotes.
-  private static final Pattern HINT = Pattern.compile("; [^;]*['`]lumeo [^;]*");
-
-  private static final String COUNT_TRASH = "lumeo trash list --exact";
-
   private final Inventory inventory;
   private final Planning planning;
   private final List<String> options;
   private final Map<String, SnapshotSpace> spaces;
   private final HostShell shell;
-  private final Map<Trouble, Double> limits;
+  private final Map<ProblemCode, Double> limits;
 
   /// Plans a change, as [StorageSystem#preview] does.
   @FunctionalInterface
@@ -66,7 +60,7 @@ public final class Advisor {
       List<String> options,
       Map<String, SnapshotSpace> spaces,
       HostShell shell,
-      Map<Trouble, Double> limits) {
+      Map<ProblemCode, Double> limits) {
     this.limits = limits;
     this.shell = shell;
     this.spaces = spaces;
@@ -89,8 +83,9 @@ public final class Advisor {
 
   /// The same, whose extensions are large enough to bring usage below these limits.
   ///
-  /// @param usedShares 0 to 1, by the trouble that begins there, such as [Trouble#POOL_DATA_FULL]
-  public Advisor withUsageLimits(Map<Trouble, Double> usedShares) {
+  /// @param usedShares 0 to 1, by the trouble that begins there, such as
+  ///   [ProblemCode#POOL_DATA_FULL]
+  public Advisor withUsageLimits(Map<ProblemCode, Double> usedShares) {
     return new Advisor(inventory, planning, options, spaces, shell, Map.copyOf(usedShares));
   }
 
@@ -107,7 +102,7 @@ public final class Advisor {
   /// The command for a change, or why it cannot be made now.
   ///
   /// @throws IllegalArgumentException if it is accepted, and of a kind that nothing recommends
-  public List<Advice> propose(Change change) {
+  public List<Remedy> propose(Change change) {
     try {
       return planning.plan(change).isEmpty() ? List.of() : List.of(command(change));
     } catch (StorageFailure refusal) {
@@ -118,7 +113,7 @@ public final class Advisor {
   /// Enough data space for a pool, or as much as fits. Deleting frees nothing by itself, so whoever
   /// has a full pool or something in its trash is told how to free space at once, with the command
   /// that purges what is known to free most, or else the one that counts.
-  public List<Advice> extendData(Pool pool) {
+  public List<Remedy> extendData(Pool pool) {
     long size = pool.data().sizeBytes();
     var advice =
         new ArrayList<>(
@@ -126,7 +121,7 @@ public final class Advisor {
                 pool,
                 size,
                 size / STEP_DIVISOR,
-                shortfallBytes(pool.data(), limit(Trouble.POOL_DATA_FULL, pool)),
+                shortfallBytes(pool.data(), limit(ProblemCode.POOL_DATA_FULL, pool)),
                 bytes -> new Change.ExtendPoolData(pool.uuid(), bytes)));
     var trash =
         volumesOf(pool)
@@ -135,18 +130,18 @@ public final class Advisor {
             .toList();
     if (!trash.isEmpty()) {
       advice.add(
-          Advice.manual(
+          Remedy.manual(
               "What is in the trash still holds space: purge it, or delete with --now to free space at once."));
     } else if (pool.health().state() == Health.State.OUT_OF_SPACE) {
       advice.add(
-          Advice.manual("Delete with --now to free space at once, or it goes to the trash."));
+          Remedy.manual("Delete with --now to free space at once, or it goes to the trash."));
     }
     purge(trash).ifPresent(advice::add);
     return List.copyOf(advice);
   }
 
   /// What a volume has mapped says nothing of what its purge frees if it may share those blocks.
-  private Optional<Advice> purge(List<Volume> trash) {
+  private Optional<Remedy> purge(List<Volume> trash) {
     var origins =
         inventory.volumes().stream()
             .flatMap(it -> Stream.ofNullable(it.origin()))
@@ -159,7 +154,10 @@ public final class Advisor {
             known.stream().filter(it -> countedBytes(it).orElse(1L) > 0),
             it -> countedBytes(it).orElseGet(() -> it.data() == null ? 0 : it.data().usedBytes()),
             it -> new Change.Delete(it.uuid(), true))
-        .or(() -> known.size() < trash.size() ? Optional.of(look(COUNT_TRASH)) : Optional.empty());
+        .or(() ->
+            known.size() < trash.size()
+                ? Optional.of(targeted(RemedyAction.MEASURE_TRASH.of().readOnly()))
+                : Optional.empty());
   }
 
   private static boolean mayShare(Volume volume, Set<String> origins) {
@@ -171,7 +169,7 @@ public final class Advisor {
 
   /// All ways to more free data space in a pool: extend it, trim the file system that returns most,
   /// delete at once what frees most.
-  public List<Advice> makeRoom(Pool pool) {
+  public List<Remedy> makeRoom(Pool pool) {
     var advice = new ArrayList<>(extendData(pool));
     bestOfPool(pool, Advisor::trimmableBytes, it -> new Change.Trim(it.uuid()))
         .ifPresent(advice::add);
@@ -182,7 +180,7 @@ public final class Advisor {
 
   /// The deletion of the snapshot that frees most of a pool; nothing if none frees much. That of a
   /// policy is left to its retention.
-  public List<Advice> deleteLargestSnapshot(Pool pool) {
+  public List<Remedy> deleteLargestSnapshot(Pool pool) {
     return bestOfPool(
             pool,
             it -> OwnTags.isOfPolicy(it.tags()) ? 0 : expendableBytes(it),
@@ -193,7 +191,7 @@ public final class Advisor {
 
   /// The deletion of a volume's oldest snapshot that may go: never its newest, nor that of a
   /// policy.
-  public List<Advice> deleteOldestSnapshot(Volume origin) {
+  public List<Remedy> deleteOldestSnapshot(Volume origin) {
     return best(
             inventory.snapshotsOf(origin.uuid()).stream()
                 .filter(it -> !NameResolver.isTrashed(it) && !OwnTags.isOfPolicy(it.tags()))
@@ -205,14 +203,14 @@ public final class Advisor {
   }
 
   /// Leaves out what gains less than a hundredth of the pool.
-  private Optional<Advice> bestOfPool(
+  private Optional<Remedy> bestOfPool(
       Pool pool, ToLongFunction<Volume> gainBytes, Function<Volume, Change> change) {
     long least = pool.data().sizeBytes() / 100;
     return best(volumesOf(pool).filter(it -> gainBytes.applyAsLong(it) > least), gainBytes, change);
   }
 
   /// The accepted change that gains most.
-  private Optional<Advice> best(
+  private Optional<Remedy> best(
       Stream<Volume> volumes, ToLongFunction<Volume> gainBytes, Function<Volume, Change> change) {
     return volumes
         .sorted(Comparator.comparingLong(gainBytes).reversed())
@@ -256,19 +254,19 @@ public final class Advisor {
   }
 
   /// Twice the metadata space for a pool, or as much as fits: it is small, and worst when full.
-  public List<Advice> extendMetadata(Pool pool) {
+  public List<Remedy> extendMetadata(Pool pool) {
     long size = sizeBytes(pool.metadata());
     return extend(
         pool,
         size,
         size,
-        shortfallBytes(pool.metadata(), limit(Trouble.POOL_METADATA_FULL, pool)),
+        shortfallBytes(pool.metadata(), limit(ProblemCode.POOL_METADATA_FULL, pool)),
         bytes -> new Change.ExtendPoolMetadata(pool.uuid(), bytes));
   }
 
   /// More of what a pool that takes no writes has run out of. One that is read-only for another
   /// reason than its metadata being full is to be checked.
-  public List<Advice> extendWhatIsFull(Pool pool) {
+  public List<Remedy> extendWhatIsFull(Pool pool) {
     var metadata = pool.metadata();
     if (pool.health().state() == Health.State.OUT_OF_SPACE
         && (metadata == null || pool.data().ratio() >= metadata.ratio())) {
@@ -283,7 +281,7 @@ public final class Advisor {
   }
 
   /// Enough space for a volume and its file system, or as much as fits.
-  public List<Advice> extendVolume(Volume volume) {
+  public List<Remedy> extendVolume(Volume volume) {
     long size = volume.sizeBytes();
     var files = volume.fileSystem() == null ? null : volume.fileSystem().usage();
     // A file system keeps a part of the added space for itself too.
@@ -292,30 +290,30 @@ public final class Advisor {
         poolOf(volume),
         size,
         size / STEP_DIVISOR,
-        Math.round(overhead * shortfallBytes(files, limit(Trouble.FILE_SYSTEM_FULL))),
+        Math.round(overhead * shortfallBytes(files, limit(ProblemCode.FILE_SYSTEM_FULL))),
         bytes -> new Change.ExtendVolume(volume.uuid(), bytes, Change.WithFileSystem.GROW));
   }
 
   /// Enough space for the store of a classic snapshot, or as much as fits.
-  public List<Advice> extendStore(Volume snapshot) {
+  public List<Remedy> extendStore(Volume snapshot) {
     return extendStore(snapshot, sizeBytes(snapshot.data()) / STEP_DIVISOR);
   }
 
   /// At least so many bytes more for the store, or as many as fit. A snapshot that is lost is to be
   /// removed.
-  public List<Advice> extendStore(Volume snapshot, long moreBytes) {
+  public List<Remedy> extendStore(Volume snapshot, long moreBytes) {
     return snapshot.health().state() == Health.State.INVALID
         ? remove(snapshot)
         : extend(
             poolOf(snapshot),
             sizeBytes(snapshot.data()),
             moreBytes,
-            shortfallBytes(snapshot.data(), limit(Trouble.SNAPSHOT_FULL)),
+            shortfallBytes(snapshot.data(), limit(ProblemCode.SNAPSHOT_FULL)),
             bytes -> new Change.ExtendSnapshotStore(snapshot.uuid(), bytes));
   }
 
   /// Another device for a pool: one that is free, if there is one.
-  public List<Advice> addDevice(Pool group) {
+  public List<Remedy> addDevice(Pool group) {
     var advice =
         inventory.devices().stream()
             .filter(device -> device.pool().isEmpty() && !device.missing())
@@ -323,15 +321,15 @@ public final class Advisor {
             .filter(this::isAccepted)
             .findFirst()
             .map(this::command);
-    return List.of(advice.orElseGet(() -> manual(group.traits().remedies().addSpace(), group)));
+    return List.of(advice.orElseGet(() -> named(group.traits().remedies().addSpace(), group)));
   }
 
   /// The next step towards the removal of a volume: into the trash, or out of it for good. A
   /// classic snapshot is not kept there, as it would go on slowing its origin.
-  public List<Advice> remove(Volume volume) {
+  public List<Remedy> remove(Volume volume) {
     if (poolOf(volume).traits().foreignVolumes() && !volume.tags().contains(OwnTags.MANAGED)) {
       return List.of(
-          Advice.manual(
+          Remedy.manual(
               "Lumeo did not make %s; if it is no longer needed, remove it with the tool that did."
                   .formatted(inventory.nameOf(volume))));
     }
@@ -345,48 +343,45 @@ public final class Advisor {
   }
 
   /// The repair of a pool that has failed, or its check if its driver has no command to repair it.
-  public List<Advice> repair(Pool pool) {
+  public List<Remedy> repair(Pool pool) {
     var repair = new Change.RepairPoolMetadata(pool.uuid());
-    return pool.traits().remedies().commands().containsKey(repair.kind())
+    return pool.traits().remedies().actions().containsKey(repair.kind())
         ? propose(repair)
         : check(pool);
   }
 
   /// The check of a pool's metadata. No plan does that: all that uses the pool has to stop first.
-  public List<Advice> check(Pool pool) {
+  public List<Remedy> check(Pool pool) {
     var remedies = pool.traits().remedies();
-    var how = manual(remedies.check(), pool);
+    var how = named(Remedy.manual(remedies.check()), pool);
     var command = remedies.checkCommand();
-    return command == null ? List.of(how) : List.of(how, look(command));
+    return command == null ? List.of(how) : List.of(how, targeted(command));
   }
 
   /// Where to read why a pool or one of its volumes has failed; nothing if its driver has no log.
-  public List<Advice> log(Pool pool) {
+  public List<Remedy> log(Pool pool) {
     var command = pool.traits().remedies().logCommand();
     return command == null ? List.of() : List.of(look(command));
   }
 
-  /// A command that only looks. One of Lumeo's gets the options by which it finds the system; any
-  /// other is run on the system's host.
-  public Advice look(String command) {
-    return Advice.look(new CommandTarget(options, shell).line(command));
+  /// A third-party command that changes nothing, run on the system's host.
+  public Remedy look(String command) {
+    return targeted(Remedy.look(command));
   }
 
-  /// A step for a person to decide. If it ends in a colon and a command of Lumeo's, that gets the
-  /// options by which it finds the system.
-  public Advice manual(String text) {
-    return Advice.manual(
-        text.contains(BEFORE_COMMAND) ? CommandTarget.followedBy(text, options) : text);
+  /// A copy of the remedy whose command reaches this system.
+  public Remedy targeted(Remedy remedy) {
+    return new CommandTarget(options, shell).applyTo(remedy);
   }
 
-  private double limit(Trouble trouble) {
-    return limits.getOrDefault(trouble, 1.0);
+  private double limit(ProblemCode code) {
+    return limits.getOrDefault(code, 1.0);
   }
 
   /// A pool that refuses snapshots above its autoextend threshold must get below that too.
-  private double limit(Trouble trouble, Pool pool) {
+  private double limit(ProblemCode code, Pool pool) {
     var self = pool.traits().snapshotLimits() == null ? null : pool.selfExtension();
-    return Math.min(limit(trouble), self == null ? 1 : self.thresholdPercent() / 100.0);
+    return Math.min(limit(code), self == null ? 1 : self.thresholdPercent() / 100.0);
   }
 
   /// The bytes to add for the used share to be clearly below `limit`; negative if it is already.
@@ -399,7 +394,7 @@ public final class Advisor {
   /// The largest extension, up to the larger of `stepBytes` and `neededBytes`, that is accepted.
   /// Only the planner knows what reserve, stripes, mirrors and the spare take, so the size is found
   /// by bisection.
-  private List<Advice> extend(
+  private List<Remedy> extend(
       Pool pool, long nowBytes, long stepBytes, long neededBytes, LongFunction<Change> to) {
     var group = Optional.ofNullable(pool.parent()).flatMap(inventory::pool).orElse(pool);
     boolean isGroup = !group.isThin();
@@ -425,7 +420,7 @@ public final class Advisor {
     var advice = new ArrayList<>(propose(to.apply(fits * unit)));
     if (fits * unit < nowBytes + neededBytes) {
       advice.add(
-          Advice.manual(
+          Remedy.manual(
               "No larger size is possible now, and usage stays near or above the threshold; free or add space too."));
     }
     return List.copyOf(advice);
@@ -435,8 +430,8 @@ public final class Advisor {
     return inventory.volumes().stream().filter(volume -> volume.dataPool().equals(pool.uuid()));
   }
 
-  private Advice manual(String template, Pool pool) {
-    return Advice.manual(template.replace("{name}", inventory.nameOf(pool)));
+  private Remedy named(Remedy remedy, Pool pool) {
+    return remedy.withInstruction(remedy.instruction().replace("{name}", inventory.nameOf(pool)));
   }
 
   private boolean isAccepted(Change change) {
@@ -449,7 +444,7 @@ public final class Advisor {
     }
   }
 
-  private Advice command(Change change) {
+  private Remedy command(Change change) {
     // The option that names the system becomes part of the address.
     var rest = new ArrayList<>(options);
     var system = "";
@@ -457,21 +452,22 @@ public final class Advisor {
       boolean isFolder = rest.removeFirst().equals("--dir");
       system = isFolder ? Address.systemOf(Path.of(rest.removeFirst())) : rest.removeFirst();
     }
-    var command = new AdvisedCommand(inventory, system).of(change);
-    return new Advice(Advice.Kind.CHANGE, withOptions(command, rest), change);
+    return new ChangeRemedies(inventory, system).of(change).withOptions(rest);
   }
 
-  private static String withOptions(String command, List<String> options) {
-    // A driver's own tool does not know Lumeo's options.
-    return command.startsWith("lumeo ") ? CommandTarget.followedBy(command, options) : command;
-  }
-
-  /// A planner does not know how its system is addressed, and its commands would reach a namesake
-  /// on this machine. One at the end is completed, and those within the text are left out.
-  private Advice refused(StorageFailure refusal) {
-    var why = HINT.matcher(String.valueOf(refusal.getMessage())).replaceAll("");
-    return manual(
-        "It cannot be mended now: %s".formatted(why.contains(BEFORE_COMMAND) ? why : why + "."));
+  /// Explains a refusal. A complete command at its end is directed at this system; mere mentions of
+  /// commands are left out.
+  private Remedy refused(StorageFailure refusal) {
+    var problem = refusal.problem();
+    var why =
+        Remedy.appendTo(
+            "It cannot be mended now: " + problem.detail(),
+            problem.remedies().stream().filter(it -> it.action() == RemedyAction.NONE).toList());
+    return problem.remedies().stream()
+        .filter(Remedy::endsWithCommand)
+        .findFirst()
+        .map(it -> targeted(it).withInstruction(why + "; " + it.instruction()))
+        .orElseGet(() -> Remedy.manual(why + "."));
   }
 
   private Pool poolOf(Volume volume) {

@@ -1,12 +1,22 @@
 package io.lumeo.storage;
 
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import java.util.List;
 
-/// The result of a system's own checks.
+/// The result of a system's health checks.
 ///
-/// @param inventory of the same look
-public record CheckResult(Inventory inventory, List<Symptom> symptoms) {
+/// @param inventory the inventory that was checked
+public record CheckResult(Inventory inventory, List<Problem> problems, List<Exemption> exemptions) {
+  /// States that a pool or volume does not have a problem, although its figures suggest it.
+  public record Exemption(ProblemCode code, String subjectId) {}
+
   public CheckResult {
-    symptoms = List.copyOf(symptoms);
+    problems = List.copyOf(problems);
+    exemptions = List.copyOf(exemptions);
+  }
+
+  public CheckResult(Inventory inventory, List<Problem> problems) {
+    this(inventory, problems, List.of());
   }
 }

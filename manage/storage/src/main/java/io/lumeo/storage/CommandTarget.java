@@ -1,10 +1,8 @@
 package io.lumeo.storage;
 
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// What a command line needs to reach one system from any folder. A driver writes its commands
 /// without knowing that.
@@ -12,34 +10,20 @@ import java.util.stream.Stream;
 /// @param options by which a command of Lumeo's finds the system
 /// @param shell how any other program is run on the system's host
 public record CommandTarget(List<String> options, HostShell shell) {
-  /// Any command in backticks, or one of Lumeo's in single quotes.
-  private static final Pattern QUOTED = Pattern.compile("`[^`]+`|'lumeo [^']+'");
 
   public CommandTarget {
     options = List.copyOf(options);
   }
 
-  /// The line to paste for a command.
-  public String line(String command) {
-    return command.startsWith("lumeo ") ? followedBy(command, options) : shell.line(command);
+  /// A copy of the remedy whose command reaches this system.
+  public Remedy applyTo(Remedy remedy) {
+    return remedy.action() == RemedyAction.RUN_PROGRAM
+        ? remedy.mapArguments(shell::line)
+        : remedy.withOptions(options);
   }
 
-  /// The reason of a health, with the [#line] of each command that it quotes.
+  /// The [message][Health#message] of a health, with commands that reach this system.
   public String reasonOf(Health health) {
-    return health.isOk()
-        ? health.reason()
-        : QUOTED
-            .matcher(health.reason())
-            .replaceAll(found -> {
-              var text = found.group();
-              var quote = text.substring(0, 1);
-              return Matcher.quoteReplacement(
-                  quote + line(text.substring(1, text.length() - 1)) + quote);
-            });
-  }
-
-  static String followedBy(String text, List<String> options) {
-    return Stream.concat(Stream.of(text), options.stream().map(Words::quoted))
-        .collect(Collectors.joining(" "));
+    return Remedy.appendTo(health.reason(), health.remedies().stream().map(this::applyTo).toList());
   }
 }

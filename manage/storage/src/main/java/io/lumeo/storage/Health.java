@@ -1,9 +1,13 @@
 package io.lumeo.storage;
 
+import io.lumeo.problem.Remedy;
+import java.util.List;
+
 /// Health of a pool or volume: a state and, unless OK, a one-sentence reason.
 ///
 /// @param reason what is wrong and what it means; empty when [State#OK]
-public record Health(State state, String reason) {
+/// @param remedies what to do, best first
+public record Health(State state, String reason, List<Remedy> remedies) {
 
   /// From best to worst.
   public enum State {
@@ -25,6 +29,10 @@ public record Health(State state, String reason) {
 
   private static final Health FINE = new Health(State.OK, "");
 
+  public Health(State state, String reason, Remedy... remedies) {
+    this(state, reason, List.of(remedies));
+  }
+
   public static Health ok() {
     return FINE;
   }
@@ -33,8 +41,8 @@ public record Health(State state, String reason) {
     return state == State.OK;
   }
 
-  /// The reason without the general hint that follows it.
-  public String problem() {
-    return reason.split("; ", 2)[0];
+  /// The reason followed by the remedies.
+  public String message() {
+    return Remedy.appendTo(reason, remedies);
   }
 }

@@ -9,10 +9,9 @@ public record HostShell(String destination, boolean sudo) {
   /// This machine.
   public static final HostShell LOCAL = new HostShell("", false);
 
-  /// The line to paste for a command line, which may be a pipeline. Lumeo's own commands stay as
-  /// they are: they reach a host by themselves.
+  /// The line to paste for a command line, which may be a pipeline.
   public String line(String command) {
-    if (destination.isEmpty() || command.startsWith("lumeo ")) {
+    if (destination.isEmpty()) {
       return command;
     }
     var remote = sudo ? String.join(" ", "sudo", command) : command;

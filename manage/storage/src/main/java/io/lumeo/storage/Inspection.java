@@ -7,8 +7,6 @@ import java.util.List;
 /// @param findings each check made, in order
 /// @param copied the files that were copied out
 public record Inspection(List<Finding> findings, List<String> copied) {
-  /// The detail of a check that found no signature: raw data, or what has lost its own.
-  public static final String NOTHING_KNOWN = "nothing that Lumeo knows is on it";
 
   /// How a check ended.
   public enum Verdict {
@@ -20,7 +18,18 @@ public record Inspection(List<Finding> findings, List<String> copied) {
   }
 
   /// One check.
-  public record Finding(String check, Verdict verdict, String detail) {
+  ///
+  /// @param noSignature whether it found no known signature: raw data, or data that lost its own
+  public record Finding(String check, Verdict verdict, String detail, boolean noSignature) {
+    public Finding(String check, Verdict verdict, String detail) {
+      this(check, verdict, detail, false);
+    }
+
+    /// A check that found no known signature.
+    public static Finding withoutSignature(String check, Verdict verdict) {
+      return new Finding(check, verdict, "nothing that Lumeo knows is on it", true);
+    }
+
     /// A check that could be made.
     public Finding(String check, boolean passed, String detail) {
       this(check, passed ? Verdict.PASSED : Verdict.FAILED, detail);
@@ -48,8 +57,7 @@ public record Inspection(List<Finding> findings, List<String> copied) {
 
   /// Whether there were checks, and none of them found anything that has a signature.
   public boolean recognisedNothing() {
-    return !findings.isEmpty()
-        && findings.stream().allMatch(finding -> finding.detail().equals(NOTHING_KNOWN));
+    return !findings.isEmpty() && findings.stream().allMatch(Finding::noSignature);
   }
 
   /// Whether there were checks, and every one of them was made and passed.

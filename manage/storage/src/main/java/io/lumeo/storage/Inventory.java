@@ -15,21 +15,28 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param system the name of the system
 /// @param warnings warnings of the system's own tools, one line each
+/// @param isStale whether it may lack changes that were made before it was taken
 public record Inventory(
     String system,
     Instant takenAt,
     List<Pool> pools,
     List<Volume> volumes,
     List<Device> devices,
-    List<String> warnings) {
+    List<String> warnings,
+    boolean isStale) {
+  /// An inventory that is current.
+  public Inventory(
+      String system,
+      Instant takenAt,
+      List<Pool> pools,
+      List<Volume> volumes,
+      List<Device> devices,
+      List<String> warnings) {
+    this(system, takenAt, pools, volumes, devices, warnings, false);
+  }
 
   /// The warning of an inventory that [is stale][#isStale].
   public static final String STALE = "the system could not confirm its answer, which may be old";
-
-  /// Whether it may lack changes that were made before it was taken.
-  public boolean isStale() {
-    return warnings.contains(STALE);
-  }
 
   /// A physical device under a pool.
   ///
@@ -46,7 +53,8 @@ public record Inventory(
         pools.stream().map(pool -> withUsage(pool, samples.get(pool.uuid()))).toList(),
         volumes.stream().map(volume -> withUsage(volume, samples.get(volume.uuid()))).toList(),
         devices,
-        warnings);
+        warnings,
+        isStale);
   }
 
   private static Pool withUsage(Pool pool, @Nullable UsageSample sample) {

@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure.Refused;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -308,8 +309,10 @@ public final class OwnTags {
     var holder = valueOf(HOLD, tags);
     if (holder.isPresent()) {
       throw new Refused(
-          "%s is held by %s; let it be released first (lumeo snapshot release)"
-              .formatted(name, Words.printable(holder.get())));
+          "%s is held by %s".formatted(name, Words.printable(holder.get())),
+          RemedyAction.RELEASE_SNAPSHOT
+              .of()
+              .withInstruction("let it be released first ({command})"));
     }
   }
 
@@ -319,8 +322,8 @@ public final class OwnTags {
     var name = trashedNameIn(tags);
     if (name.isPresent()) {
       throw new Refused(
-          "%s is in the trash; restore it first (lumeo trash restore)"
-              .formatted(Words.printable(name.get())));
+          "%s is in the trash".formatted(Words.printable(name.get())),
+          RemedyAction.RESTORE_FROM_TRASH.of().withInstruction("restore it first ({command})"));
     }
   }
 

@@ -10,6 +10,7 @@ import java.util.List;
 /// @param preconditions the facts that are rechecked before the first step, in words
 /// @param expected what will be different afterwards, in words with figures
 /// @param notes what a person should know: rounding, what cannot be undone, when it takes effect
+/// @param warnings risks that a guard found without refusing the change
 public record Plan(
     String id,
     String system,
@@ -19,7 +20,22 @@ public record Plan(
     List<String> preconditions,
     List<Step> steps,
     List<String> expected,
-    List<String> notes) {
+    List<String> notes,
+    List<String> warnings) {
+
+  /// A plan without warnings, as a driver builds it.
+  public Plan(
+      String id,
+      String system,
+      Change change,
+      String pool,
+      long sequence,
+      List<String> preconditions,
+      List<Step> steps,
+      List<String> expected,
+      List<String> notes) {
+    this(id, system, change, pool, sequence, preconditions, steps, expected, notes, List.of());
+  }
 
   /// One step.
   ///

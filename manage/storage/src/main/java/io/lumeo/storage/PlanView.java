@@ -27,6 +27,7 @@ public record PlanView(
     List<Plan.Step> steps,
     List<String> expected,
     List<String> notes,
+    List<String> warnings,
     @Nullable String loss) {
 
   /// Of a plan that is only shown.
@@ -66,6 +67,7 @@ public record PlanView(
         plan.steps(),
         plan.expected(),
         plan.notes(),
+        plan.warnings(),
         loss);
   }
 }

@@ -1,26 +1,29 @@
 package io.lumeo.storage;
 
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The advice that only a pool's driver can give. In all texts `{name}` stands for the pool or
-/// volume, and in commands `{value}` for the new size, the devices or the task; in `activate`, for
-/// the folder or the files of the system.
+/// The advice that only a pool's driver can give. In instructions, `{name}` stands for the pool.
 ///
-/// @param commands [Change#kind] → the driver's own command line, used instead of the shared one
+/// @param actions the action for each [Change#kind] that has no action shared by all drivers
 /// @param check how to get the pool's metadata checked, as a sentence
 /// @param checkCommand a command that checks it and changes nothing, or null
-/// @param addSpace how to give the pool more space when Lumeo finds none to add, as a sentence
+/// @param addSpace how to give the pool more space when Lumeo finds none to add
 /// @param logCommand a command that shows why the pool or one of its volumes has failed, or null
 public record PoolRemedies(
-    Map<String, String> commands,
+    Map<String, RemedyAction> actions,
     String check,
-    @Nullable String checkCommand,
-    String addSpace,
+    @Nullable Remedy checkCommand,
+    Remedy addSpace,
     @Nullable String logCommand) {
   /// Those of a driver that has no log to point to.
   public PoolRemedies(
-      Map<String, String> commands, String check, @Nullable String checkCommand, String addSpace) {
-    this(commands, check, checkCommand, addSpace, null);
+      Map<String, RemedyAction> actions,
+      String check,
+      @Nullable Remedy checkCommand,
+      Remedy addSpace) {
+    this(actions, check, checkCommand, addSpace, null);
   }
 }

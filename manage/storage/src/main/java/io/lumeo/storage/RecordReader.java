@@ -1,5 +1,7 @@
 package io.lumeo.storage;
 
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.UnknownValue;
 import io.lumeo.storage.RecordType.Component;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -18,6 +20,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -27,6 +30,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The deserializer of [Records]: converts a JSON tree to a value of a declared type.
@@ -182,7 +186,9 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
     if (type == String.class) {
       return text;
     } else if (type.isEnum()) {
-      return oneOf(what, text, CONSTANTS.computeIfAbsent(type, RecordReader::constants));
+      var constants = CONSTANTS.computeIfAbsent(type, RecordReader::constants);
+      return oneOf(
+          what, constants.containsKey(text) ? text : unknownValue(type).orElse(text), constants);
     } else if (type == Instant.class) {
       return Records.instant(what, text);
     } else if (type == LocalDate.class) {
@@ -216,6 +222,14 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
       case BigInteger large when type == BigInteger.class -> large;
       default -> null;
     };
+  }
+
+  /// The word of the constant that replaces unknown ones, if the enum has one.
+  private static Optional<String> unknownValue(Class<?> type) {
+    return Stream.of(type.getFields())
+        .filter(field -> field.isAnnotationPresent(UnknownValue.class))
+        .map(field -> field.getName().toLowerCase(Locale.ROOT).replace('_', '-'))
+        .findFirst();
   }
 
   /// By their words, in the order of their declaration.
@@ -253,7 +267,7 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
   // Messages
 
   private static InvalidJson missing(String name) {
-    return new InvalidJson("field '" + name + "' is missing; give it");
+    return new InvalidJson("field '" + name + "' is missing", Remedy.manual("give it"));
   }
 
   private String wanted(Type declared) {

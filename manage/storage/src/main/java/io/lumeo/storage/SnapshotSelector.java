@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.problem.RemedyAction;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -134,8 +135,8 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
   private Volume newestBefore(Instant end, String volume, List<Volume> all) throws StorageFailure {
     if (all.isEmpty()) {
       throw new StorageFailure.NotFound(
-          "%s has no snapshot; take one with 'lumeo snapshot create'"
-              .formatted(names.address(names.volumeOrSnapshot(volume)).quoted()));
+          "%s has no snapshot".formatted(names.address(names.volumeOrSnapshot(volume)).quoted()),
+          RemedyAction.CREATE_SNAPSHOT.of().withInstruction("take one with '{command}'"));
     }
     checkDates(end, end.equals(Instant.MAX) ? List.of(all.getLast()) : all);
     return all.reversed().stream()

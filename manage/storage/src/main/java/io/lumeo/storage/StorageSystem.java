@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.problem.RemedyAction;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Comparator;
@@ -94,8 +95,10 @@ public interface StorageSystem {
   /// @throws StorageFailure.Unsupported unless it has [Capability#EXPLAIN]
   default SpaceExplanation explain(String volume) throws StorageFailure {
     throw new StorageFailure.Unsupported(
-        "%s cannot explain what a volume costs; 'lumeo volume show' says what deleting it would free"
-            .formatted(name()));
+        "%s cannot explain what a volume costs".formatted(name()),
+        RemedyAction.SHOW_VOLUME
+            .of()
+            .withInstruction("'{command}' says what deleting it would free"));
   }
 
   /// An interface that only some drivers have, for the commands and resources that only they have.

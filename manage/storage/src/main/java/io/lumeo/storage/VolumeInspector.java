@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.problem.RemedyAction;
 import org.jspecify.annotations.Nullable;
 
 /// Inspects the file systems of a volume that is served over NBD. A system that sees only bytes
@@ -10,7 +11,10 @@ public interface VolumeInspector {
   VolumeInspector NONE =
       (_, _, _, _) -> {
         throw new StorageFailure.Unsupported(
-            "no host looks into the volumes of this pool; mount the snapshot with 'lumeo volume mount' and look yourself");
+            "no host looks into the volumes of this pool",
+            RemedyAction.MOUNT_VOLUME
+                .of()
+                .withInstruction("mount the snapshot with '{command}' and look yourself"));
       };
 
   /// Looks into one volume.

@@ -3,6 +3,10 @@ package io.lumeo.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -39,7 +43,7 @@ class AdvisorTest {
   void anExtensionIsTheLargestThatFitsUpToAFifth() {
     for (long mib = 1004; mib < 1300; mib++) {
       assertThat(withRoomFor(mib).extendData(THIN))
-          .extracting(Advice::change)
+          .extracting(ChangeRemedies::change)
           .containsExactly(new Change.ExtendPoolData("thin", Math.min(1200, mib / 4 * 4) * MIB));
     }
   }
@@ -49,7 +53,7 @@ class AdvisorTest {
     says(
         withRoomFor(1003).extendData(THIN),
         "It cannot be mended now: no room.",
-        "lumeo lvm group extend vg '/dev/a b' --sudo");
+        "add-device vg /dev/a b --sudo");
   }
 
   @Test
@@ -69,7 +73,7 @@ class AdvisorTest {
             "newest", new SnapshotSpace("newest", 90 * MIB, 0));
     assertThat(
             new Advisor(inventory, AdvisorTest::plan, List.of()).withSpaces(spaces).makeRoom(THIN))
-        .extracting(Advice::change)
+        .extracting(ChangeRemedies::change)
         .containsExactly(
             new Change.ExtendPoolData("thin", 1200 * MIB),
             new Change.Trim("web"),
@@ -88,9 +92,9 @@ class AdvisorTest {
         new Advisor(inventory, AdvisorTest::plan, List.of())
             .withSpaces(Map.of("b", new SnapshotSpace("b", 1, 0)))
             .makeRoom(THIN),
-        "lumeo pool extend vg/thin --data 1200M",
+        "extend-pool-data vg/thin 1200M",
         "What is in the trash still holds space: purge it, or delete with --now to free space at once.",
-        "lumeo trash purge vg/b");
+        "purge-from-trash vg/b");
   }
 
   @Test
@@ -102,7 +106,7 @@ class AdvisorTest {
             "here", Instant.EPOCH, List.of(GROUP, THIN), List.of(empty), List.of(), List.of());
     says(
         new Advisor(inventory, AdvisorTest::plan, List.of()).makeRoom(THIN),
-        "lumeo pool extend vg/thin --data 1200M");
+        "extend-pool-data vg/thin 1200M");
   }
 
   @Test
@@ -117,22 +121,22 @@ class AdvisorTest {
     for (var shared : List.of(clone, orphan, snapshot, origin)) {
       assertThat(adviceOn(shared, thin("tuesday", "web", 2)))
           .as(shared.name())
-          .endsWith("lumeo trash list --exact --host db1 # only looks")
-          .noneMatch(line -> line.contains("trash purge"));
+          .endsWith("measure-trash --host db1 # only looks")
+          .noneMatch(line -> line.contains("purge-from-trash"));
     }
     var small = Records.with(trashed("small", null), "data", new Usage(500 * MIB, MIB));
-    assertThat(adviceOn(clone, small)).endsWith("lumeo trash purge db1:vg/small");
+    assertThat(adviceOn(clone, small)).endsWith("purge-from-trash db1:vg/small");
   }
 
   @Test
   void aCountDecidesWhetherACloneIsPurgedForSpace() {
     var clone = Records.with(trashed("clone", null), "origin", "web");
 
-    assertThat(adviceOn(holdingAlone(clone, MIB))).endsWith("lumeo trash purge db1:vg/clone");
+    assertThat(adviceOn(holdingAlone(clone, MIB))).endsWith("purge-from-trash db1:vg/clone");
     assertThat(adviceOn(holdingAlone(clone, 0)))
         .as("it may share them with other things in the trash")
         .anyMatch(line -> line.contains("the trash still holds space"))
-        .noneMatch(line -> line.contains("lumeo trash"));
+        .noneMatch(line -> line.contains("-trash"));
   }
 
   private static Volume trashed(String name, @Nullable String origin) {
@@ -148,7 +152,7 @@ class AdvisorTest {
         new Inventory(
             "here", Instant.EPOCH, List.of(GROUP, THIN), List.of(volumes), List.of(), List.of());
     return new Advisor(inventory, AdvisorTest::plan, List.of("--host", "db1"))
-        .extendData(THIN).stream().map(Advice::line).toList();
+        .extendData(THIN).stream().map(Remedy::line).toList();
   }
 
   @Test
@@ -156,14 +160,16 @@ class AdvisorTest {
     var junk = new TreeSet<>(Set.of(OwnTags.trash("junk")));
     var first = thin("trashed-1", null, 1).withTags(junk);
     var second = thin("trashed-2", null, 2).withTags(junk);
-    assertThat(purgeOfFirst(List.of(first))).isEqualTo("lumeo trash purge vg/junk");
-    assertThat(purgeOfFirst(List.of(first, second))).isEqualTo("lumeo trash purge vg/trashed-1");
+    assertThat(purgeOfFirst(List.of(first))).isEqualTo("purge-from-trash vg/junk");
+    assertThat(purgeOfFirst(List.of(first, second))).isEqualTo("purge-from-trash vg/trashed-1");
   }
 
   private static String purgeOfFirst(List<Volume> volumes) {
     var inventory =
         new Inventory("here", Instant.EPOCH, List.of(GROUP, THIN), volumes, List.of(), List.of());
-    return new AdvisedCommand(inventory, "").of(new Change.Delete(volumes.getFirst().uuid()));
+    return new ChangeRemedies(inventory, "")
+        .of(new Change.Delete(volumes.getFirst().uuid()))
+        .text();
   }
 
   private static Volume thin(String name, @Nullable String origin, int second) {
@@ -187,13 +193,15 @@ class AdvisorTest {
   }
 
   @Test
-  void symptomsNameTheirSubjectsByUuid() {
-    var symptoms = new Symptoms(accepting.inventory());
-    symptoms.add(
-        Trouble.POOL_INACTIVE, THIN, "inactive", List.of(Advice.ofLine("dmesg # only looks")));
-    symptoms.add(Trouble.VOLUME_FAILED, DATA, "gone", List.of());
-    assertThat(symptoms.all()).extracting(Symptom::subject).containsExactly("thin", "data");
-    assertThat(symptoms.all().getFirst().advice()).containsExactly(Advice.look("dmesg"));
+  void problemsNameTheirSubjectsByUuid() {
+    var problems = new ProblemCollector(accepting.inventory());
+    problems.add(ProblemCode.POOL_INACTIVE, THIN, "inactive", List.of(Remedy.look("dmesg")));
+    problems.add(ProblemCode.VOLUME_FAILED, DATA, "gone", List.of());
+    assertThat(problems.result().problems())
+        .extracting(Problem::subjectId)
+        .containsExactly("thin", "data");
+    assertThat(problems.result().problems().getFirst().remedies())
+        .containsExactly(Remedy.look("dmesg"));
   }
 
   @Test
@@ -205,46 +213,45 @@ class AdvisorTest {
     says(refusing.extendVolume(DATA), "It cannot be mended now: in use.");
     says(refusing.repair(THIN), "It cannot be mended now: in use.");
     assertThat(refusing.addDevice(GROUP))
-        .extracting(Advice::kind)
-        .containsExactly(Advice.Kind.MANUAL);
-    assertThatThrownBy(() -> new Advice(Advice.Kind.CHANGE, "lvextend", null))
+        .extracting(Remedy::kind)
+        .containsExactly(Remedy.Kind.MANUAL);
+    assertThatThrownBy(() -> Remedy.look("lvextend").withKind(Remedy.Kind.CHANGE))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
   void aSnapshotThatIsLostIsNotExtended() {
-    says(accepting.extendStore(SNAPSHOT), "lumeo lvm snapshot extend vg/snap 120M --sudo");
-    says(accepting.extendStore(LOST), "lumeo snapshot delete vg/lost --keep-for 0s --sudo");
+    says(accepting.extendStore(SNAPSHOT), "extend-snapshot-store vg/snap 120M --sudo");
+    says(accepting.extendStore(LOST), "trash-snapshot vg/lost 0s --sudo");
   }
 
   @Test
   void onlyWhatLumeoMadeIsRemoved() {
-    says(accepting.remove(TRASHED), "lumeo trash purge vg/old --sudo");
-    assertThat(accepting.remove(DATA)).extracting(Advice::kind).containsExactly(Advice.Kind.MANUAL);
+    says(accepting.remove(TRASHED), "purge-from-trash vg/old --sudo");
+    assertThat(accepting.remove(DATA)).extracting(Remedy::kind).containsExactly(Remedy.Kind.MANUAL);
   }
 
   @Test
   void whereNoOtherToolMakesVolumesEachCanBeRemoved() {
     assertThat(accepting.remove(PHOTOS))
-        .extracting(Advice::change)
+        .extracting(ChangeRemedies::change)
         .containsExactly(new Change.Trash("photos", Duration.ofDays(7)));
   }
 
   @Test
   void aPoolGetsWhatItLacks() {
-    says(accepting.extendWhatIsFull(THIN), "lumeo pool extend vg/thin --metadata 32M --sudo");
+    says(accepting.extendWhatIsFull(THIN), "extend-pool-metadata vg/thin 32M --sudo");
     says(
         accepting.extendWhatIsFull(OWN),
-        "lumeo pool extend own --data 1200M --sudo",
+        "extend-pool-data own 1200M --sudo",
         "Delete with --now to free space at once, or it goes to the trash.");
     says(
         accepting.extendWhatIsFull(pool("own", OWN.traits(), Health.State.OUT_OF_SPACE, 16)),
-        "lumeo pool extend own --metadata 32M --sudo");
+        "extend-pool-metadata own 32M --sudo");
     assertThat(accepting.extendWhatIsFull(pool("thin", THIN.traits(), Health.State.READ_ONLY, 1)))
         .isEqualTo(accepting.check(THIN));
-    says(accepting.repair(THIN), "lumeo lvm pool repair vg/thin --sudo");
-    assertThat(accepting.repair(OWN).getLast().line())
-        .isEqualTo("lumeo pool check --sudo # only looks");
+    says(accepting.repair(THIN), "repair-lvm-pool vg/thin --sudo");
+    assertThat(accepting.repair(OWN).getLast().line()).isEqualTo("check-pool --sudo # only looks");
   }
 
   @Test
@@ -253,34 +260,43 @@ class AdvisorTest {
     says(
         new Advisor(inventory, AdvisorTest::plan, List.of("--host", "db1", "--sudo"))
             .extendVolume(DATA),
-        "lumeo volume resize db1:vg/data 6G --sudo");
+        "resize-volume db1:vg/data 6G --sudo");
     says(
         new Advisor(inventory, AdvisorTest::plan, List.of("--dir", "my pool")).extendMetadata(OWN),
-        "lumeo pool extend './my pool:own' --metadata 32M");
+        "extend-pool-metadata ./my pool:own 32M");
   }
 
   @Test
   void theToolsOfAnotherHostAreRunThere() {
     var far = accepting.withShell(new HostShell("me@db1", true)).withSpaces(Map.of());
     says(
-        List.of(far.look("dmesg | grep -i error"), far.look("lumeo plan list")),
+        List.of(
+            far.look("dmesg | grep -i error"),
+            far.targeted(RemedyAction.LIST_PLANS.of().readOnly())),
         "ssh me@db1 'sudo dmesg | grep -i error' # only looks",
-        "lumeo plan list --sudo # only looks");
+        "list-plans --sudo # only looks");
   }
 
   @Test
   void aRefusalNamesNoCommandThatWouldReachAnotherSystem() {
     says(
-        refusingWith("it is locked; name its key: lumeo lvm volume unlock vg/data").repair(THIN),
-        "It cannot be mended now: it is locked; name its key: lumeo lvm volume unlock vg/data --sudo");
+        refusingWith(
+                "it is locked",
+                RemedyAction.UNLOCK_VOLUME.of("vg/data").withInstruction("name its key: {command}"))
+            .repair(THIN),
+        "It cannot be mended now: it is locked; name its key: unlock-volume vg/data --sudo");
     says(
-        refusingWith("it has failed; check it with 'lumeo pool check'; be quick").repair(THIN),
+        refusingWith(
+                "it has failed",
+                RemedyAction.CHECK_POOL.of().withInstruction("check it with '{command}'"),
+                Remedy.manual("be quick"))
+            .repair(THIN),
         "It cannot be mended now: it has failed; be quick.");
   }
 
-  private static Advisor refusingWith(String why) {
+  private static Advisor refusingWith(String why, Remedy... remedies) {
     return advisor(_ -> {
-      throw new StorageFailure.Refused(why);
+      throw new StorageFailure.Refused(why, remedies);
     });
   }
 
@@ -315,27 +331,45 @@ class AdvisorTest {
             .withSpaces(spaces);
 
     assertThat(advisor.deleteLargestSnapshot(THIN))
-        .extracting(Advice::change)
+        .extracting(ChangeRemedies::change)
         .containsExactly(new Change.Delete("large"));
     assertThat(advisor.deleteOldestSnapshot(web))
-        .extracting(Advice::change)
+        .extracting(ChangeRemedies::change)
         .containsExactly(new Change.Delete("old"));
   }
 
   @Test
   void theCommandIsMadeFromTheChange() {
-    says(accepting.extendVolume(DATA), "lumeo volume resize vg/data 6G --sudo");
-    says(
-        accepting.propose(new Change.GrowFileSystem("data")), "lumeo volume resize vg/data --sudo");
+    says(accepting.extendVolume(DATA), "resize-volume vg/data 6G --sudo");
+    says(accepting.propose(new Change.GrowFileSystem("data")), "resize-volume vg/data --sudo");
     says(
         accepting.propose(new Change.Maintain("vg", Change.Maintenance.RESIZE)),
-        "lumeo lvm maintain resize vg --sudo");
+        "maintain-lvm resize vg --sudo");
     assertThatThrownBy(() -> accepting.propose(new Change.Activate("data", false)))
         .hasMessageContaining("no advice");
   }
 
-  private static void says(List<Advice> advice, String... lines) {
-    assertThat(advice).extracting(Advice::line).containsExactly(lines);
+  @Test
+  void aRemedyHoldsItsWholeChange() {
+    for (var change :
+        List.of(
+            new Change.ExtendPoolMetadata("thin", MIB + 512),
+            new Change.ExtendSnapshotStore("snap", MIB),
+            new Change.ExtendVolume("data", MIB, Change.WithFileSystem.GROW),
+            new Change.GrowFileSystem("data"),
+            new Change.SetDiscards("thin", "passdown"),
+            new Change.SetSelfExtension("thin", new Pool.SelfExtension(70, 20, true, null)),
+            new Change.Purge("old"),
+            new Change.AddDevices("vg", List.of("/dev/a b")),
+            new Change.RepairPoolMetadata("thin"),
+            new Change.Activate("data", true),
+            new Change.Maintain("vg", Change.Maintenance.BACKUP))) {
+      assertThat(accepting.propose(change)).map(ChangeRemedies::change).containsExactly(change);
+    }
+  }
+
+  private static void says(List<Remedy> advice, String... lines) {
+    assertThat(advice).extracting(Remedy::line).containsExactly(lines);
   }
 
   private static Advisor withRoomFor(long mib) {
@@ -370,14 +404,14 @@ class AdvisorTest {
     var remedies =
         new PoolRemedies(
             Map.of(
-                "add-devices", "lumeo lvm group extend {name} {value}",
-                "extend-snapshot-store", "lumeo lvm snapshot extend {name} {value}",
-                "repair-pool-metadata", "lumeo lvm pool repair {name}",
-                "activate", "lumeo lvm volume activate {name}",
-                "maintain", "lumeo lvm maintain {value} {name}"),
+                "add-devices", RemedyAction.ADD_DEVICE,
+                "extend-snapshot-store", RemedyAction.EXTEND_SNAPSHOT_STORE,
+                "repair-pool-metadata", RemedyAction.REPAIR_LVM_POOL,
+                "activate", RemedyAction.ACTIVATE_VOLUME,
+                "maintain", RemedyAction.MAINTAIN_LVM),
             "Check {name}.",
             null,
-            "Add a disk to {name}.");
+            Remedy.manual("Add a disk to {name}."));
     return new PoolTraits("pool", thin, true, null, thin, null, SnapshotNames.PLAIN, remedies);
   }
 
@@ -393,8 +427,8 @@ class AdvisorTest {
         new PoolRemedies(
             Map.of(),
             "Stop who has the pool open; its check says how to go on.",
-            "lumeo pool check",
-            "Make room on the file system that holds the files of {name}."));
+            RemedyAction.CHECK_POOL.of().readOnly(),
+            Remedy.manual("Make room on the file system that holds the files of {name}.")));
   }
 
   private static Pool pool(String name, PoolTraits traits, Health.State state, long metadataMib) {

@@ -2,6 +2,7 @@ package io.lumeo.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.problem.RemedyAction;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -11,13 +12,17 @@ class CommandTargetTest {
     var target =
         new CommandTarget(
             List.of("--host", "db1", "--config", "/$1.yaml"), new HostShell("me@db1", true));
-    var reason =
-        "'web' is LVM's; run `lvchange --refresh vg/web`, `lumeo lvm pool repair vg/p` or 'lumeo pool check'";
+    var health =
+        new Health(
+            Health.State.DEGRADED,
+            "'web' lags",
+            RemedyAction.RUN_PROGRAM
+                .of("lvchange --refresh vg/web")
+                .withInstruction("run `{command}`"),
+            RemedyAction.REPAIR_LVM_POOL.of("vg/p"));
 
-    assertThat(target.reasonOf(new Health(Health.State.DEGRADED, reason)))
+    assertThat(target.reasonOf(health))
         .isEqualTo(
-            "'web' is LVM's; run `ssh me@db1 'sudo lvchange --refresh vg/web'`,"
-                + " `lumeo lvm pool repair vg/p --host db1 --config '/$1.yaml'`"
-                + " or 'lumeo pool check --host db1 --config '/$1.yaml''");
+            "'web' lags; run `ssh me@db1 'sudo lvchange --refresh vg/web'`; repair-lvm-pool vg/p --host db1 --config /$1.yaml");
   }
 }

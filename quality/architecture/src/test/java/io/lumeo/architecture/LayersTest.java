@@ -50,6 +50,7 @@ class LayersTest {
   private static final Map<String, Set<String>> ARROWS =
       new TreeMap<>(
           Map.ofEntries(
+              entry("problem", Set.of()),
               entry("block", Set.of("block.linux")),
               entry("block.linux", Set.of("block")),
               entry("persistentdata", Set.of("block")),
@@ -330,6 +331,7 @@ class LayersTest {
   private static void checkArrow(String from, Set<String> to) {
     var known = new TreeSet<>(to.stream().map(LayersTest::ours).toList());
     known.add(ours(from));
+    known.add(ours("problem")); // every package may report problems
     classes()
         .that()
         .resideInAPackage(ours(from))

@@ -27,7 +27,8 @@ final class Production {
   static List<Path> modules() {
     var modules = new ArrayList<Path>();
     for (var parent :
-        List.of("engine", "manage", "manage/operations", "cluster", "access", "quality", ".")) {
+        List.of(
+            "base", "engine", "manage", "manage/operations", "cluster", "access", "quality", ".")) {
       for (var folder : list(ROOT.resolve(parent))) {
         if (Files.isDirectory(sources(folder))) {
           modules.add(folder.normalize());

@@ -95,7 +95,7 @@ class AlertmanagerTakesOurAlertsIT {
             .orElseThrow();
     var quick =
         new Rule(
-            rule.trouble(),
+            rule.code(),
             rule.measure(),
             rule.direction(),
             rule.steps(),
@@ -103,8 +103,6 @@ class AlertmanagerTakesOurAlertsIT {
             rule.quantity(),
             rule.hold(),
             Duration.ZERO,
-            rule.title(),
-            rule.meaning(),
             rule.next(),
             Map.of());
     return new AlertSettings(

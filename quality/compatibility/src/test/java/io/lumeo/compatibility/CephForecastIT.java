@@ -7,9 +7,9 @@ import io.lumeo.agent.ChangeRecorder;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PollResult;
+import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.TimeSource;
-import io.lumeo.agent.Troubles;
 import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.agent.watch.UsageForecast;
 import io.lumeo.agent.watch.Watch;
@@ -84,7 +84,7 @@ class CephForecastIT {
               ChangeRecorder.open(audit, database),
               new ChangeService(time),
               RunHistory.open(database),
-              Troubles.open(database),
+              ProblemStore.open(database),
               new Secrets(_ -> Optional.empty()),
               time,
               () -> configuration);

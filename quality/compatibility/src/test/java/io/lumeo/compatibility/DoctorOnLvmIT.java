@@ -8,19 +8,21 @@ import io.lumeo.alerts.AlertState;
 import io.lumeo.alerts.Evaluator;
 import io.lumeo.alerts.Observations;
 import io.lumeo.alerts.Rules;
-import io.lumeo.alerts.Severity;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.doctor.Doctor;
-import io.lumeo.doctor.Finding;
+import io.lumeo.doctor.TextReport;
 import io.lumeo.lvm.DriverRules;
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.Advisor;
+import io.lumeo.storage.ChangeRemedies;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Trouble;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// all that can be wrong at once; `sick-host.sh` makes it so.
 @Order(7)
 @Tag("doctor")
+@Tag("problem")
 class DoctorOnLvmIT {
   private static final Path SCRIPT =
       Repository.path(
@@ -48,20 +51,20 @@ class DoctorOnLvmIT {
 
   /// Their advice is followed: each task of maintenance, and an extension that has to be cut to
   /// fit.
-  private static final List<Trouble> MENDED =
+  private static final List<ProblemCode> MENDED =
       List.of(
-          Trouble.GROUP_METADATA_DAMAGED,
-          Trouble.DEVICE_GROWN,
-          Trouble.BACKUP_OUTDATED,
-          Trouble.ACTIVATION_SKIPPED,
-          Trouble.POOL_DATA_FULL,
-          Trouble.POOL_NOT_WATCHED);
+          ProblemCode.GROUP_METADATA_DAMAGED,
+          ProblemCode.DEVICE_GROWN,
+          ProblemCode.BACKUP_OUTDATED,
+          ProblemCode.ACTIVATION_SKIPPED,
+          ProblemCode.POOL_DATA_FULL,
+          ProblemCode.POOL_NOT_WATCHED);
 
   @TempDir Path folder;
 
   /// Where each is found. A new check fails the test before it has its case.
-  private static String subject(Trouble trouble) {
-    return switch (trouble) {
+  private static String subject(ProblemCode code) {
+    return switch (code) {
       case POOL_FAILED -> "vg/failed";
       case POOL_READ_ONLY -> "vg/frozen";
       case POOL_OUT_OF_SPACE, POOL_OVER_PROVISIONED, NO_METADATA_SPARE -> "vg/out";
@@ -115,7 +118,7 @@ class DoctorOnLvmIT {
       case BACKUP_OUTDATED -> "astray";
       case ARCHIVE_CROWDED -> "/run/lvm-system/archive";
       case MONITOR_NOT_RUNNING, BACKUPS_OFF, TOOL_WARNING -> "guest";
-      default -> throw new AssertionError("the sick host has no case of " + trouble);
+      default -> throw new AssertionError("the sick host has no case of " + code);
     };
   }
 
@@ -139,14 +142,15 @@ class DoctorOnLvmIT {
               .state()
               .alerts();
       var advice =
-          Stream.concat(findings.stream().map(Finding::advice), alerts.stream().map(Alert::advice))
+          Stream.concat(
+                  findings.stream().map(Problem::remedies), alerts.stream().map(Alert::remedies))
               .flatMap(List::stream)
               .distinct()
               .toList();
 
       theGuardsHold(findings, alerts);
       assertThat(findings)
-          .flatExtracting(Finding::problem, Finding::consequence)
+          .flatExtracting(TextReport::headline, TextReport::consequence)
           .as("commands that were not planned")
           .noneMatch(text -> text.toString().contains("`"));
       everyChangeIsPlannedAsTyped(new HostShell(guest.rig, folder).through(unchanged), advice);
@@ -154,19 +158,20 @@ class DoctorOnLvmIT {
 
       var all = new ArrayList<>(findings);
       all.addAll(withOtherSettings(guest));
-      assertThat(Trouble.values())
-          .filteredOn(trouble ->
-              trouble.compareTo(Trouble.TOOL_WARNING) <= 0 || Rules.of(trouble).isChecked())
-          .filteredOn(trouble ->
-              !EnumSet.range(Trouble.NO_MAJORITY, Trouble.VOLUME_UNUSED).contains(trouble))
-          .filteredOn(trouble -> find(all, trouble, subject(trouble)).isEmpty())
+      assertThat(ProblemCode.alerts())
+          .filteredOn(
+              code -> code.compareTo(ProblemCode.TOOL_WARNING) <= 0 || Rules.of(code).isChecked())
+          .filteredOn(code ->
+              !EnumSet.range(ProblemCode.NO_MAJORITY, ProblemCode.VOLUME_UNUSED).contains(code))
+          .filteredOn(code -> find(all, code, subject(code)).isEmpty())
           .as("not found")
           .isEmpty();
       assertThat(findings)
           .filteredOn(finding ->
-              finding.trouble() == Trouble.TOOL_WARNING && finding.severity() != Severity.INFO)
+              finding.code() == ProblemCode.TOOL_WARNING && finding.severity() != Severity.INFO)
           .as("all else that LVM warns of is understood")
-          .allMatch(finding -> finding.problem().contains("segment type does not match"));
+          .allMatch(
+              finding -> TextReport.headline(finding).contains("segment type does not match"));
     }
   }
 
@@ -215,34 +220,35 @@ class DoctorOnLvmIT {
     };
   }
 
-  private static void theGuardsHold(List<Finding> findings, List<Alert> alerts) {
-    isRefused(advice(findings, Trouble.FILE_SYSTEM_BEHIND, "vg/machine"), "is in use");
-    isRefused(advice(findings, Trouble.FILE_SYSTEM_FULL, "vg/blocked"), "has classic snapshots");
+  private static void theGuardsHold(List<Problem> findings, List<Alert> alerts) {
+    isRefused(advice(findings, ProblemCode.FILE_SYSTEM_BEHIND, "vg/machine"), "is in use");
+    isRefused(
+        advice(findings, ProblemCode.FILE_SYSTEM_FULL, "vg/blocked"), "has classic snapshots");
     isRefused(advice(alerts, "FileSystemFull", "vg/blocked"), "has classic snapshots");
-    isRefused(advice(findings, Trouble.BACKUP_OUTDATED, "copied"), "same physical volume");
+    isRefused(advice(findings, ProblemCode.BACKUP_OUTDATED, "copied"), "same physical volume");
     // The orphaned device looks free.
-    isRefused(advice(findings, Trouble.GROUP_FULL, "tight"), "Attach a blank disk");
-    assertThat(find(findings, Trouble.VOLUME_FAILED, "worn/origin").map(Finding::problem))
+    isRefused(advice(findings, ProblemCode.GROUP_FULL, "tight"), "Attach a blank disk");
+    assertThat(find(findings, ProblemCode.VOLUME_FAILED, "worn/origin").map(TextReport::headline))
         .contains("the merge into worn/origin has failed");
-    assertThat(find(findings, Trouble.SNAPSHOT_INVALID, "worn/snap")).isEmpty();
+    assertThat(find(findings, ProblemCode.SNAPSHOT_INVALID, "worn/snap")).isEmpty();
     assertThat(alerts)
         .filteredOn(alert -> alert.object().equals("vg/lost"))
-        .flatExtracting(Alert::advice)
-        .extracting(Advice::text)
+        .flatExtracting(Alert::remedies)
+        .extracting(Remedy::text)
         .containsOnly("lumeo snapshot delete vg/lost --keep-for 0s");
     assertThat(advice(alerts, "PoolDataFull", "narrow/pool"))
-        .isEqualTo(advice(findings, Trouble.POOL_DATA_FULL, "narrow/pool"))
-        .extracting(Advice::text)
+        .isEqualTo(advice(findings, ProblemCode.POOL_DATA_FULL, "narrow/pool"))
+        .extracting(Remedy::text)
         .containsExactly("lumeo pool extend narrow/pool --data 25M");
   }
 
-  private static void isRefused(List<Advice> advice, String reason) {
+  private static void isRefused(List<Remedy> advice, String reason) {
     assertThat(advice)
-        .allMatch(step -> step.kind() == Advice.Kind.MANUAL)
+        .allMatch(step -> step.kind() == Remedy.Kind.MANUAL)
         .anyMatch(step -> step.text().contains(reason));
   }
 
-  private static void everyChangeIsPlannedAsTyped(HostShell shell, List<Advice> advice) {
+  private static void everyChangeIsPlannedAsTyped(HostShell shell, List<Remedy> advice) {
     for (var step : advice) {
       switch (step.kind()) {
         case CHANGE -> {
@@ -258,7 +264,7 @@ class DoctorOnLvmIT {
     }
   }
 
-  private static void mend(LvmGuest guest, List<Finding> findings) throws StorageFailure {
+  private static void mend(LvmGuest guest, List<Problem> findings) throws StorageFailure {
     guest.shell(
         """
         dmsetup resume vg-stuck
@@ -266,20 +272,21 @@ class DoctorOnLvmIT {
         rmdir /run/lvm-system/backup/astray
         """);
     guest.system.outline();
-    for (var trouble : MENDED) {
+    for (var code : MENDED) {
       var change =
-          Objects.requireNonNull(advice(findings, trouble, subject(trouble)).getFirst().change());
+          Objects.requireNonNull(
+              ChangeRemedies.change(advice(findings, code, subject(code)).getFirst()));
       guest.system.apply(guest.system.planFromLastLook(change), Progress.none());
     }
     var left = guest.examine().findings();
     assertThat(MENDED)
-        .filteredOn(trouble -> find(left, trouble, subject(trouble)).isPresent())
+        .filteredOn(code -> find(left, code, subject(code)).isPresent())
         .as("not mended")
         .isEmpty();
   }
 
   /// What cannot be so at the same time as the rest. The devices file hides all groups but one.
-  private static List<Finding> withOtherSettings(LvmGuest guest) throws StorageFailure {
+  private static List<Problem> withOtherSettings(LvmGuest guest) throws StorageFailure {
     guest.shell(
         """
         cd /run/lvm-system
@@ -292,22 +299,22 @@ class DoctorOnLvmIT {
     return guest.examine().findings();
   }
 
-  private static Optional<Finding> find(List<Finding> findings, Trouble trouble, String subject) {
+  private static Optional<Problem> find(List<Problem> findings, ProblemCode code, String subject) {
     return findings.stream()
-        .filter(finding -> finding.trouble() == trouble && finding.subject().equals(subject))
+        .filter(finding -> finding.code() == code && finding.subject().equals(subject))
         .findFirst();
   }
 
-  private static List<Advice> advice(List<Finding> findings, Trouble trouble, String subject) {
-    return find(findings, trouble, subject)
-        .orElseThrow(() -> new AssertionError("no %s of %s".formatted(trouble, subject)))
-        .advice();
+  private static List<Remedy> advice(List<Problem> findings, ProblemCode code, String subject) {
+    return find(findings, code, subject)
+        .orElseThrow(() -> new AssertionError("no %s of %s".formatted(code, subject)))
+        .remedies();
   }
 
-  private static List<Advice> advice(List<Alert> alerts, String rule, String object) {
+  private static List<Remedy> advice(List<Alert> alerts, String rule, String object) {
     return alerts.stream()
         .filter(alert -> alert.rule().equals(rule) && alert.object().equals(object))
-        .flatMap(alert -> alert.advice().stream())
+        .flatMap(alert -> alert.remedies().stream())
         .toList();
   }
 }

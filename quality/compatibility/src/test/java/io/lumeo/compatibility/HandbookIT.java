@@ -3,8 +3,8 @@ package io.lumeo.compatibility;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Trouble;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -196,8 +196,8 @@ class HandbookIT {
     }
     var found =
         guest.examine().findings().stream()
-            .map(finding -> finding.trouble())
-            .map(Trouble::code)
+            .map(finding -> finding.code())
+            .map(ProblemCode::id)
             .toList();
     if (isThere) {
       assertThat(found).contains(trouble);

@@ -1,5 +1,6 @@
 package io.lumeo.compatibility;
 
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ForwardingSystem;
@@ -35,7 +36,8 @@ public final class TroubledDriver implements StorageDriver {
           false,
           null,
           new SnapshotNames(100, false, List.of(), List.of(), null),
-          new PoolRemedies(Map.of(), "Check {name}.", null, "Give {name} another disk."));
+          new PoolRemedies(
+              Map.of(), "Check {name}.", null, Remedy.manual("Give {name} another disk.")));
   private static final Map<String, MemorySystem> SYSTEMS = new ConcurrentHashMap<>();
 
   /// For the [java.util.ServiceLoader].

@@ -11,6 +11,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.problem.Problem;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -43,7 +44,8 @@ class DatanodeFailuresTest {
     assertThat(it.awaitWhole()).isLessThan(seconds(5));
     assertThat(it.allExtents())
         .allMatch(extent -> extent.current().size() == 3 && !extent.located().contains(node));
-    assertThat(it.status().attention())
+    assertThat(it.status().problems())
+        .map(Problem::message)
         .containsExactly("datanode " + node + " is down; start it, or remove it");
     assertThat(it.cluster.master(it.cluster.leader()).metrics().heartbeatFailureRatio())
         .isGreaterThan(0.05);
@@ -72,7 +74,8 @@ class DatanodeFailuresTest {
     it.cluster.partition(List.of(node), List.of(it.cluster.leader()));
 
     assertThat(it.cluster.runUntil(() -> !it.isUp(node), seconds(20))).isFalse();
-    assertThat(it.status().attention())
+    assertThat(it.status().problems())
+        .map(Problem::message)
         .singleElement()
         .asString()
         .contains("heartbeats of datanode " + node);
@@ -137,7 +140,9 @@ class DatanodeFailuresTest {
     it.cluster.run(seconds(15));
 
     assertThat(it.store("datanode-4").usedBytes()).isZero();
-    assertThat(it.status().attention()).anyMatch(line -> line.contains("add a disk or a datanode"));
+    assertThat(it.status().problems())
+        .map(Problem::message)
+        .anyMatch(line -> line.contains("add a disk or a datanode"));
 
     it.store("datanode-4").setCapacity(Shape.SMALL.diskBytes());
     it.awaitWhole();
@@ -254,7 +259,7 @@ class DatanodeFailuresTest {
     it.cluster.run(seconds(10));
 
     assertThat(it.status().healing().unavailable()).isOne();
-    assertThat(it.status().attention().getFirst()).startsWith("1 extent cannot be read");
+    assertThat(it.status().problems().getFirst().message()).startsWith("1 extent cannot be read");
     assertThat(write).isNotDone();
 
     it.cluster.start(holders.getLast());
@@ -299,11 +304,15 @@ class DatanodeFailuresTest {
     it.cluster.run(seconds(5));
 
     assertThat(it.status().healing().damaged()).isOne();
-    assertThat(it.status().attention()).singleElement().asString().contains("is damaged");
+    assertThat(it.status().problems())
+        .map(Problem::message)
+        .singleElement()
+        .asString()
+        .contains("is damaged");
 
     it.fill(2);
     it.cluster.run(seconds(10));
-    assertThat(it.status().attention()).isEmpty();
+    assertThat(it.status().problems()).isEmpty();
   }
 
   @SeededTest(seeds = 3, nightly = 100)

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.files.Flaw;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.CodingStatus;
@@ -21,6 +20,8 @@ import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -54,7 +55,7 @@ class ErasureCodingTest {
     long usableBytes = (space.validBytes() - space.reserveBytes()) * 6 / 9;
     assertThat(it.cluster.call(new FileRequest.GetCoding()).codes())
         .containsExactly(new CodingStatus.Code(6, 3, 1, 192, 288, usableBytes));
-    assertThat(it.status().attention()).isEmpty();
+    assertThat(it.status().problems()).isEmpty();
 
     it.change(new FileChange.Purge(id));
     it.cluster.runUntil("the fragments are freed", () -> it.storedBytes() == 0);
@@ -94,7 +95,9 @@ class ErasureCodingTest {
     assertThat(it.health(id).state()).isEqualTo(State.DEGRADED);
     assertThat(it.health(id).missingFragments()).containsExactly(it.pid(id, 0), it.pid(id, 4));
     assertThat(it.status().healing().unavailable()).isZero();
-    assertThat(it.status().attention()).anyMatch(text -> text.contains("add a machine"));
+    assertThat(it.status().problems())
+        .map(Problem::message)
+        .anyMatch(text -> text.contains("add a machine"));
     assertThat(it.status().datanodes())
         .allMatch(node -> node.safeToStop() == !node.up(), "only those that are up are needed");
     it.cluster.call(new AdminRequest.RemoveNode(nodes.get(0)));
@@ -137,14 +140,15 @@ class ErasureCodingTest {
     it.cluster.run(seconds(5));
 
     assertThat(it.segment(id).stripe()).isNull();
-    assertThat(it.status().attention())
+    assertThat(it.status().problems())
+        .map(Problem::message)
         .singleElement()
         .asString()
         .contains("3+2 needs 5 machines with a datanode in service, and there are 4");
 
     it.cluster.start("datanode-5");
     it.awaitSettled();
-    assertThat(it.status().attention()).isEmpty();
+    assertThat(it.status().problems()).isEmpty();
   }
 
   @SeededTest(seeds = 2, nightly = 50)
@@ -214,7 +218,9 @@ class ErasureCodingTest {
     it.seal();
     it.cluster.run(seconds(20));
 
-    assertThat(it.status().attention()).anyMatch(line -> line.contains("replicas differ"));
+    assertThat(it.status().problems())
+        .map(Problem::message)
+        .anyMatch(line -> line.contains("replicas differ"));
     var flaws = it.verify(id);
     assertThat(flaws).extracting(Flaw::node, Flaw::silent).containsOnly(tuple(node, true));
     it.mend(flaws);
@@ -228,13 +234,14 @@ class ErasureCodingTest {
   void theStatusTellsOfARuleThatTheZonesAreTooFewFor(Random random) throws IOException {
     var it = new CodedFiles(random, 5, 2, new Redundancy.Coding(2, 2, Duration.ZERO, 0));
     it.change(rule(2, 2));
-    assertThat(it.status().attention()).isEmpty();
+    assertThat(it.status().problems()).isEmpty();
 
     it.change(rule(3, 2));
 
-    assertThat(it.status().attention())
+    assertThat(it.status().problems())
         .singleElement()
-        .matches(line -> Attention.read(line).orElseThrow().kind() == Attention.ZONES_TOO_FEW)
+        .matches(problem -> problem.code() == ProblemCode.FRAGMENTS_SHARE_ZONE)
+        .extracting(Problem::message)
         .asString()
         .contains("coded 3+2", "leaves 1 without a place");
   }

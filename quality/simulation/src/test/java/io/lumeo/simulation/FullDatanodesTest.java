@@ -9,11 +9,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterProblems;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -37,8 +38,9 @@ class FullDatanodesTest {
     it.fill(2);
     it.cluster.run(Scenario.seconds(2));
 
-    assertThat(it.status().attention()).contains(Attention.FILE_SYSTEM_FULL.line("disk-1", full));
-    assertThat(it.status().line(Attention.DISK_FAILED)).isEmpty();
+    assertThat(it.status().problems())
+        .contains(ClusterProblems.datanodeFileSystemFull("disk-1", full));
+    assertThat(it.status().problem(ProblemCode.DATANODE_DISK_FAILED)).isEmpty();
   }
 
   @SeededTest(seeds = 3, nightly = 100)

@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.problem.Problem;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -109,12 +110,15 @@ class LeasesAndSnapshotsTest {
 
     assertRefused(
         () -> it.cluster.snapshot(Scenario.VOLUME, "snapshot"), Code.BUSY, "start " + node);
-    assertThat(it.status().attention()).anyMatch(line -> line.contains("cannot be recovered"));
+    assertThat(it.status().problems())
+        .map(Problem::message)
+        .anyMatch(line -> line.contains("cannot be recovered"));
 
     it.cluster.submit(new VolumeChange.Delete(Scenario.VOLUME));
     it.cluster.call(new AdminRequest.RemoveNode(node));
     it.cluster.run(seconds(1));
-    assertThat(it.status().attention())
+    assertThat(it.status().problems())
+        .map(Problem::message)
         .containsExactly("gateway gateway-1 is down; start it, or remove it");
   }
 

@@ -11,6 +11,7 @@ import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.problem.Problem;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -33,8 +34,10 @@ class LostExtentsTest {
 
     assertFailsAlone(it, volume);
     assertRefused(() -> it.cluster.snapshot(VOLUME, "s"), Code.BUSY, "lost all its replicas");
-    assertThat(it.status().attention().getFirst()).startsWith("1 extent cannot be read, in data:");
-    assertThat(it.status().publicAttention().getFirst()).contains("in some volumes or files:");
+    assertThat(it.status().problems().getFirst().message())
+        .startsWith("1 extent cannot be read, in data:");
+    assertThat(it.status().publicProblems().getFirst().message())
+        .contains("in some volumes or files:");
     it.cluster.kill(node);
     it.cluster.setDisks(node, List.of(disk));
     it.cluster.start(node);
@@ -57,9 +60,11 @@ class LostExtentsTest {
     assertRefused(
         () -> it.cluster.attach("gateway-2", VOLUME), Code.BUSY, "being written on " + node);
     it.cluster.await(it.startWrite(0, 2));
-    assertThat(it.status().attention())
+    assertThat(it.status().problems())
+        .map(Problem::message)
         .anyMatch(line -> line.contains("no gateway can serve data"));
-    assertThat(it.status().publicAttention())
+    assertThat(it.status().publicProblems())
+        .map(Problem::message)
         .anyMatch(line -> line.contains("no gateway can serve some volumes or files;"));
 
     it.cluster.kill(node);
@@ -90,7 +95,7 @@ class LostExtentsTest {
     it.cluster.snapshot(VOLUME, "s");
     it.awaitWhole();
     it.cluster.run(seconds(1));
-    assertThat(it.status().attention()).isEmpty();
+    assertThat(it.status().problems()).isEmpty();
   }
 
   @SeededTest(seeds = 3, nightly = 100)
@@ -130,7 +135,7 @@ class LostExtentsTest {
   private static void assertFailsAlone(Scenario it, AttachedVolume volume) throws IOException {
     long start = it.cluster.clock.nanos();
     assertRefused(() -> it.cluster.read(volume, 0, 1), Code.DAMAGED, "all of them are lost");
-    assertRefused(() -> it.cluster.write(volume, 0, 1, 3), Code.DAMAGED, "lumeo cluster salvage");
+    assertRefused(() -> it.cluster.write(volume, 0, 1, 3), Code.DAMAGED, "explain-salvage");
     it.cluster.write(volume, it.extentBytes, 1, 3);
     it.cluster.await(volume.flush());
     assertThat(it.cluster.read(volume, it.extentBytes, 2)).containsExactly(3, 1);

@@ -85,7 +85,7 @@ class MasterFailuresTest {
         () -> it.ask(left, new AdminRequest.ListVolumes(null, 10, false)),
         Code.NOT_LEADER,
         "master");
-    assertThat(it.ask(left, new AdminRequest.Status(true)).attention().getFirst())
+    assertThat(it.ask(left, new AdminRequest.Status(true)).problems().getFirst().message())
         .startsWith("no majority");
     it.fill(2);
     it.cluster.run(seconds(20));

@@ -6,15 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterProblems;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Request;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ class MasterRollbackTest {
       cluster.log.depose();
     }
     assertThat(it.status().haltReason())
-        .contains(Attention.HISTORY_UNCONFIRMED.line(String.join(", ", witnesses)));
+        .contains(ClusterProblems.historyUnconfirmed(String.join(", ", witnesses)));
     assertThatThrownBy(() -> cluster.attach("gateway-2", "ones"))
         .isInstanceOf(ClusterException.class);
 
@@ -71,11 +72,11 @@ class MasterRollbackTest {
     it.cluster.run(seconds(2));
 
     it.cluster.rollBackMasters(entries);
-    assertThat(it.status().line(Attention.ROLLED_BACK)).isPresent();
+    assertThat(it.status().problem(ProblemCode.ROLLBACK_DETECTED)).isPresent();
 
     it.cluster.names(Peer.Role.DATANODE).forEach(it.cluster::kill);
     it.cluster.names(Peer.Role.MASTER).forEach(it.cluster::restart);
-    assertThat(it.status().line(Attention.ROLLED_BACK)).isPresent();
+    assertThat(it.status().problem(ProblemCode.ROLLBACK_DETECTED)).isPresent();
   }
 
   @SeededTest(seeds = 3, nightly = 100)
@@ -101,7 +102,7 @@ class MasterRollbackTest {
     cluster.start("datanode-1");
     cluster.run(seconds(30));
 
-    assertThat(it.status().haltReason()).contains(Attention.ROLLED_BACK.line("datanode-1"));
+    assertThat(it.status().haltReason()).contains(ClusterProblems.rollbackDetected("datanode-1"));
     assertThat(deletions).isEmpty();
   }
 
@@ -144,7 +145,7 @@ class MasterRollbackTest {
     cluster.run(seconds(5));
 
     assertThat(deletions).isEmpty();
-    assertThat(it.status().haltReason()).contains(Attention.ROLLED_BACK.line(target));
+    assertThat(it.status().haltReason()).contains(ClusterProblems.rollbackDetected(target));
   }
 
   @SeededTest(seeds = 3, nightly = 100)

@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.problem.Problem;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -48,7 +49,7 @@ class NodesComeAndGoTest {
     assertThat(it.extent(0).current()).contains(node);
     assertThat(it.cluster.datanode(node).counters().syncedBytes()).isEqualTo(it.blockBytes);
     it.cluster.run(seconds(1));
-    assertThat(it.status().attention()).isEmpty();
+    assertThat(it.status().problems()).isEmpty();
   }
 
   @SeededTest(seeds = 1)
@@ -57,17 +58,18 @@ class NodesComeAndGoTest {
     it.detach();
     it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.MAINTENANCE));
     it.cluster.run(Duration.ofMinutes(55));
-    assertThat(it.status().attention()).isEmpty();
+    assertThat(it.status().problems()).isEmpty();
 
     it.cluster.run(Duration.ofMinutes(10));
 
     assertThat(it.status().healing().overdueDatanodes()).containsExactly("datanode-1");
-    assertThat(it.status().attention())
+    assertThat(it.status().problems())
+        .map(Problem::message)
         .singleElement()
         .asString()
         .contains("maintenance datanode-1 --stop");
     it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.IN_SERVICE));
-    assertThat(it.status().attention()).isEmpty();
+    assertThat(it.status().problems()).isEmpty();
   }
 
   @SeededTest(seeds = 3, nightly = 100)
@@ -81,7 +83,8 @@ class NodesComeAndGoTest {
     it.awaitDown(aloneInItsZone);
     it.awaitWhole();
     it.cluster.run(seconds(2));
-    assertThat(it.status().attention())
+    assertThat(it.status().problems())
+        .map(Problem::message)
         .anyMatch(line -> line.startsWith("3 extents would lose two replicas with one zone"));
 
     it.cluster.start(aloneInItsZone);
@@ -93,7 +96,7 @@ class NodesComeAndGoTest {
     assertThat(it.store(aloneInItsZone).usedBytes())
         .as("parent and child share")
         .isEqualTo(2L * it.extentBytes + it.blockBytes);
-    assertThat(it.status().attention()).isEmpty();
+    assertThat(it.status().problems()).isEmpty();
     it.assertFilled(it.cluster.attach("gateway-1", "before"), 1);
   }
 
@@ -202,7 +205,8 @@ class NodesComeAndGoTest {
     it.fill(2);
     it.cluster.runUntil(
         "it is empty", () -> it.cluster.state().extentsOn("datanode-1", 0, 1).isEmpty());
-    assertThat(it.status().attention())
+    assertThat(it.status().problems())
+        .map(Problem::message)
         .contains("datanode datanode-1 is decommissioned; stop it and remove it");
     assertRefused(
         () -> it.cluster.call(new AdminRequest.RemoveNode("datanode-1")),
@@ -276,7 +280,8 @@ class NodesComeAndGoTest {
         () -> it.cluster.call(new AdminRequest.RemoveMaster(other)),
         Code.REFUSED,
         away + " is away");
-    assertThat(it.status().attention())
+    assertThat(it.status().problems())
+        .map(Problem::message)
         .singleElement()
         .asString()
         .startsWith("master " + away + " does not answer");

@@ -11,6 +11,7 @@ import io.lumeo.cluster.protocol.RestoreReport;
 import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.Span;
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.problem.Problem;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -65,7 +66,9 @@ class RestoreTest {
     var report = it.cluster.call(REPORT);
     assertThat(report.volumes()).containsExactly(new RestoreReport.Changed(Scenario.VOLUME, 0, 1));
     assertThat(report.latecomers()).containsExactly(late);
-    assertThat(it.status().attention()).anyMatch(line -> line.contains("has missed the restore"));
+    assertThat(it.status().problems())
+        .map(Problem::message)
+        .anyMatch(line -> line.contains("has missed the restore"));
     assertThat(it.isUp(late)).isFalse();
     assertThat(it.store(late).holds(pid)).isTrue();
 
@@ -231,7 +234,9 @@ class RestoreTest {
 
     assertThat(it.storedBytes()).isEqualTo(storedBytes);
     assertThat(it.cluster.call(REPORT).heldSegments()).containsExactly(volume);
-    assertThat(it.status().attention()).anyMatch(line -> line.contains("recover-files"));
+    assertThat(it.status().problems())
+        .map(Problem::message)
+        .anyMatch(line -> line.contains("recover-files"));
     it.cluster.call(new AdminRequest.Discard(volume));
     it.cluster.runUntil("it is freed", () -> it.storedBytes() == 0);
   }

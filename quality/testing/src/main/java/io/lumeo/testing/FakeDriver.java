@@ -1,5 +1,6 @@
 package io.lumeo.testing;
 
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ForwardingSystem;
@@ -40,8 +41,8 @@ public final class FakeDriver implements StorageDriver {
           new PoolRemedies(
               Map.of(),
               "Ask the carpenter to look at {name}.",
-              "shelfctl check",
-              "Screw another board to {name}."));
+              Remedy.look("shelfctl check"),
+              Remedy.manual("Screw another board to {name}.")));
 
   /// By state folder and name, so that the commands and the server of one JVM see the same.
   private static final Map<Path, MemorySystem> SYSTEMS = new ConcurrentHashMap<>();

@@ -571,8 +571,11 @@ public final class MemorySystem implements StorageSystem {
       throw new StorageFailure.TimedOut("the inspection took too long");
     }
     if (!snapshot.verifiable || snapshot.raw) {
-      var detail = snapshot.raw ? Inspection.NOTHING_KNOWN : "it holds ntfs";
-      var finding = new Inspection.Finding("look", Inspection.Verdict.NOT_VERIFIABLE, detail);
+      var verdict = Inspection.Verdict.NOT_VERIFIABLE;
+      var finding =
+          snapshot.raw
+              ? Inspection.Finding.withoutSignature("look", verdict)
+              : new Inspection.Finding("look", verdict, "it holds ntfs");
       return new Inspection(List.of(finding), List.of());
     }
     var findings = new ArrayList<Inspection.Finding>();

@@ -1,5 +1,7 @@
 package io.lumeo.testing;
 
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.PoolRemedies;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.SnapshotNames;
@@ -10,14 +12,14 @@ public final class SampleTraits {
   private static final PoolRemedies REMEDIES =
       new PoolRemedies(
           Map.of(
-              "add-devices", "lumeo lvm group extend {name} {value}",
-              "extend-snapshot-store", "lumeo lvm snapshot extend {name} {value}",
-              "repair-pool-metadata", "lumeo lvm pool repair {name}",
-              "activate", "lumeo lvm volume activate {name}",
-              "maintain", "lumeo lvm maintain {value} {name}"),
+              "add-devices", RemedyAction.ADD_DEVICE,
+              "extend-snapshot-store", RemedyAction.EXTEND_SNAPSHOT_STORE,
+              "repair-pool-metadata", RemedyAction.REPAIR_LVM_POOL,
+              "activate", RemedyAction.ACTIVATE_VOLUME,
+              "maintain", RemedyAction.MAINTAIN_LVM),
           "Stop all that uses {name}, and start it with a check.",
           null,
-          "Attach a blank disk and add it to group {name}.",
+          Remedy.manual("Attach a blank disk and add it to group {name}."),
           "dmesg");
 
   /// Allocates volumes fully, and holds other pools.
@@ -49,8 +51,8 @@ public final class SampleTraits {
           new PoolRemedies(
               Map.of(),
               "Stop who has the pool open; its check says how to go on.",
-              "lumeo pool check",
-              "Make room on the file system that holds the files of {name}."));
+              RemedyAction.CHECK_POOL.of().readOnly(),
+              Remedy.manual("Make room on the file system that holds the files of {name}.")));
 
   private SampleTraits() {}
 }

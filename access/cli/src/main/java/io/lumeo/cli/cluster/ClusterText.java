@@ -8,6 +8,7 @@ import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.ScrubView;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.problem.ProblemView;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.Words;
 import java.util.ArrayList;
@@ -80,13 +81,13 @@ final class ClusterText {
     versions(cluster).ifPresent(line -> printer.line("version:  " + line));
     printer.line("");
     printer.table(cluster.nodes(), NODES);
-    if (!cluster.attention().isEmpty()) {
+    if (!cluster.problems().isEmpty()) {
       printer.line("");
-      printer.steps("Needs you:", cluster.attention());
+      printer.steps("Needs you:", cluster.problems().stream().map(ProblemView::message).toList());
     }
     if (!cluster.notes().isEmpty()) {
       printer.line("");
-      printer.steps("Notes:", cluster.notes());
+      printer.steps("Notes:", cluster.notes().stream().map(ProblemView::message).toList());
     }
   }
 

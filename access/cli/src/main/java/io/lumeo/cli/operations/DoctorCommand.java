@@ -4,28 +4,31 @@ import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.alerts.Rules;
-import io.lumeo.alerts.Severity;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.doctor.Doctor;
 import io.lumeo.doctor.Examination;
-import io.lumeo.doctor.Finding;
 import io.lumeo.doctor.Gauge;
 import io.lumeo.doctor.NagiosAnswer;
 import io.lumeo.doctor.TextReport;
 import io.lumeo.policies.GrowthRule;
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.ChangeRemedies;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -219,34 +222,44 @@ final class DoctorCommand implements Callable<Integer> {
           examination.gauges());
     }
 
-    /// A [Finding].
+    /// A [Problem].
     public record FindingView(
         String severity,
-        Trouble trouble,
+        ProblemCode code,
         String subject,
+        Map<String, String> arguments,
         String problem,
         String consequence,
         List<AdviceView> advice) {
-      static FindingView of(Finding finding) {
+      static FindingView of(Problem finding) {
         return new FindingView(
-            finding.level().toLowerCase(Locale.ROOT),
-            finding.trouble(),
+            TextReport.level(finding).toLowerCase(Locale.ROOT),
+            finding.code(),
             finding.subject(),
-            finding.problem(),
-            finding.consequence(),
-            finding.advice().stream().map(AdviceView::of).toList());
+            finding.arguments(),
+            TextReport.headline(finding),
+            TextReport.consequence(finding),
+            finding.remedies().stream().map(AdviceView::of).toList());
       }
     }
 
-    /// An [Advice].
+    /// A [Remedy].
     ///
     /// @param change which change it is, such as `extend-volume`; null where it is none
     public record AdviceView(
-        Advice.Kind kind, String text, @Nullable String change, @Nullable Change parameters) {
-      static AdviceView of(Advice advice) {
-        var change = advice.change();
+        Remedy.Kind kind,
+        RemedyAction action,
+        String text,
+        @Nullable String change,
+        @Nullable Change parameters) {
+      static AdviceView of(Remedy advice) {
+        var change = ChangeRemedies.change(advice);
         return new AdviceView(
-            advice.kind(), advice.text(), change == null ? null : change.kind(), change);
+            advice.kind(),
+            advice.action(),
+            advice.text(),
+            change == null ? null : change.kind(),
+            change);
       }
     }
   }

@@ -11,7 +11,7 @@ import io.lumeo.forecasts.Full;
 import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Method;
 import io.lumeo.forecasts.OverProvisioning;
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.Remedy;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -88,7 +88,7 @@ public record ForecastLine(
         usage.levels(),
         usage.first(),
         withRemedies
-            ? usage.remedies(host.advisor()).stream().map(Advice::line).toList()
+            ? usage.remedies(host.advisor()).stream().map(Remedy::line).toList()
             : List.of());
   }
 

@@ -60,7 +60,7 @@ record GrowCommands(OperationsSession session) {
   int run(@Mixin RunOptions options) throws IOException, InterruptedException {
     var configuration = session.configuration(options);
     try (var place = session.operations(configuration, options)) {
-      var state = place.state(place.openTroubles());
+      var state = place.state(place.openProblems());
       return session.forEach(
           options,
           configuration,

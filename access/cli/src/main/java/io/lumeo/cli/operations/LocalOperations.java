@@ -10,9 +10,9 @@ import io.lumeo.agent.Installation;
 import io.lumeo.agent.KnownSecrets;
 import io.lumeo.agent.PendingChange;
 import io.lumeo.agent.PollResult;
+import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.Troubles;
 import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
@@ -130,25 +130,25 @@ final class LocalOperations implements ChangeService.OpenRecorder {
     return changes;
   }
 
-  /// The context of a run that needs no forecasts, reports no troubles and is not stopped.
+  /// The context of a run that needs no forecasts, reports no problems and is not stopped.
   RunContext on(HostSetup host) {
     return on(host, ForecastSource.none(), () -> false);
   }
 
-  /// The context of a run that reports no troubles.
+  /// The context of a run that reports no problems.
   RunContext on(HostSetup host, ForecastSource forecasts, BooleanSupplier stopping) {
-    return new RunContext(host, state(Troubles.view(database)), forecasts, stopping);
+    return new RunContext(host, state(ProblemStore.view(database)), forecasts, stopping);
   }
 
-  /// @param troubles from [#openTroubles], if any are to be reported
-  AgentState state(Troubles troubles) {
+  /// @param problems from [#openProblems], if any are to be reported
+  AgentState state(ProblemStore problems) {
     return new AgentState(
         database,
         audit,
         recorder,
         changes,
         runs,
-        troubles,
+        problems,
         environment.secrets(),
         environment.time(),
         () -> configuration);
@@ -158,14 +158,14 @@ final class LocalOperations implements ChangeService.OpenRecorder {
     return PendingChange.begin(audit, change);
   }
 
-  /// Troubles are the agent's to record, as it also caches them; beside it they are discarded.
-  Troubles openTroubles() throws IOException {
+  /// ProblemStore are the agent's to record, as it also caches them; beside it they are discarded.
+  ProblemStore openProblems() throws IOException {
     if (!isBesideAgent) {
-      return Troubles.open(database);
+      return ProblemStore.open(database);
     }
     var discarded = Database.open(scratchFolder().resolve("state.db"));
     resources.push(discarded::close);
-    return Troubles.open(discarded);
+    return ProblemStore.open(discarded);
   }
 
   /// The forecasts for a host, from the agent's measurements if there are any.

@@ -1,6 +1,7 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.cli.storage.StorageSystems.Target;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.RbdAddress;
@@ -77,8 +78,11 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
         names
             .inventory()
             .pool(volume.pool())
-            .map(pool -> pool.traits().remedies().commands().get("activate"))
-            .map(command -> "; run: " + command.replace("{name}", name).replace("{value}", place))
+            .map(pool -> pool.traits().remedies().actions().get("activate"))
+            .map(action ->
+                "; run: %s %s"
+                    .formatted(
+                        action.of().command(), action == RemedyAction.SERVE_POOL ? place : name))
             .orElse("");
     return new StorageFailure.Unreachable("no client can reach %s now%s".formatted(name, remedy));
   }

@@ -190,7 +190,7 @@ final class HostCommands {
   }
 
   private static void complain(List<String> lines, Health health, CommandTarget commands) {
-    if (!health.isOk() && !health.reason().isEmpty()) {
+    if (!health.isOk() && !health.message().isEmpty()) {
       lines.add("%s: %s".formatted(Records.word(health.state()), commands.reasonOf(health)));
     }
   }

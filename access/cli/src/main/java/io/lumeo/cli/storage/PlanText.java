@@ -23,7 +23,7 @@ final class PlanText {
       return lines(plan);
     }
     return Stream.concat(
-            Stream.of("would " + plan.steps().getFirst().title()), warnings(plan.notes()))
+            Stream.of("would " + plan.steps().getFirst().title()), warnings(plan.warnings()))
         .toList();
   }
 
@@ -34,7 +34,7 @@ final class PlanText {
     var lines = new ArrayList<String>();
     if (summary != null && !made.isEmpty() && made.stream().allMatch(PlanText::isPlain)) {
       lines.add(summary);
-      made.forEach(result -> warnings(result.plan().notes()).forEach(lines::add));
+      made.forEach(result -> warnings(result.plan().warnings()).forEach(lines::add));
     } else {
       for (var result : made.isEmpty() ? results : made) {
         lines.addAll(outcome(result.plan(), result.outcome().orElseThrow()));
@@ -52,8 +52,8 @@ final class PlanText {
         && result.outcome().orElseThrow().result() == Outcome.Result.DONE;
   }
 
-  private static Stream<String> warnings(List<String> notes) {
-    return notes.stream().filter(note -> note.startsWith("warning: "));
+  private static Stream<String> warnings(List<String> warnings) {
+    return warnings.stream().map(warning -> "warning: " + warning);
   }
 
   /// All of a plan.
@@ -70,7 +70,8 @@ final class PlanText {
     }
     section(lines, "afterwards", plan.expected());
     section(lines, "what is lost", plan.loss() == null ? List.of() : List.of(plan.loss()));
-    section(lines, "note", plan.notes());
+    section(
+        lines, "note", Stream.concat(plan.notes().stream(), warnings(plan.warnings())).toList());
     return lines;
   }
 

@@ -130,8 +130,8 @@ final class VolumeListing {
     var full = "is full: writes that need new space wait or fail";
     return switch (pool.health().state()) {
       case OUT_OF_SPACE -> full;
-      case READ_ONLY -> "is read-only: " + pool.health().problem();
-      case INVALID, FAILED -> "has failed: " + pool.health().problem();
+      case READ_ONLY -> "is read-only: " + pool.health().reason();
+      case INVALID, FAILED -> "has failed: " + pool.health().reason();
       case OK, UNKNOWN, WARNING, DEGRADED -> {
         if (!pool.isThin() || pool.usableSpace().ratio() < 1) {
           yield null;

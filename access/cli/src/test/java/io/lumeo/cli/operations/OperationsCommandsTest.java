@@ -3,9 +3,9 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Agent;
+import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Task;
-import io.lumeo.agent.Troubles;
 import io.lumeo.agent.watch.Watch;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLocation;
@@ -230,7 +230,7 @@ class OperationsCommandsTest {
                 () -> Instant.parse("2026-03-01T12:00:00Z"),
                 new Random(1),
                 Redaction.none())) {
-      var troubles = Troubles.open(agent);
+      var problems = ProblemStore.open(agent);
       record.append(AuditEntry.of("agent", "local", "agent.start", AuditResult.DONE, ""));
       host.fill("pool", "90.00");
       lumeo.ok("grow run --dry-run");
@@ -248,7 +248,7 @@ class OperationsCommandsTest {
               "agent.stop done");
       assertThat(lumeo.ok("audit verify")).contains("are as they were written");
       assertThat(record.verify()).isInstanceOf(Verification.Intact.class);
-      assertThat(troubles.all()).as("those are the agent's to say").isEmpty();
+      assertThat(problems.all()).as("those are the agent's to say").isEmpty();
     }
     assertThat(host.find("post")).isPresent();
   }

@@ -6,6 +6,7 @@ import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolFailures;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Turn;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ForwardingSystem;
 import io.lumeo.storage.Outcome;
@@ -87,8 +88,11 @@ public final class DirectoryPool extends ForwardingSystem {
     var files = PoolFiles.in(directory);
     if (Files.notExists(files.metadata()) && !files.hasLostMetadata()) {
       throw new StorageException.NotFound(
-          "there is no pool in %s; make one with 'lumeo up %s', or name its folder: with --dir, or as the host's 'folder' in the configuration"
-              .formatted(directory, directory));
+          "there is no pool in %s".formatted(directory),
+          RemedyAction.SERVE_POOL
+              .of(directory)
+              .withInstruction(
+                  "make one with '{command}', or name its folder: with --dir, or as the host's 'folder' in the configuration"));
     }
     return Optional.of(OpenPool.open(files));
   }

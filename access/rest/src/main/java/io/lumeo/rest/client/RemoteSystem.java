@@ -78,7 +78,13 @@ record RemoteSystem(
       var last = page.system();
       if (sequences(first).equals(sequences(last)) || look == LOOKS) {
         return new Inventory(
-            name, first.takenAt(), last.pools(), volumes, last.devices(), last.warnings());
+            name,
+            first.takenAt(),
+            last.pools(),
+            volumes,
+            last.devices(),
+            last.warnings(),
+            last.isStale());
       }
     }
   }

@@ -7,8 +7,8 @@ import io.lumeo.nbd.SocketAddresses;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.StatusView;
 import io.lumeo.rest.AccountBodies.LinkView;
+import io.lumeo.rest.ErrorResponse;
 import io.lumeo.rest.HealthView;
-import io.lumeo.rest.Problem;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Token;
 import io.lumeo.storage.InvalidJson;
@@ -170,7 +170,7 @@ public final class ServerClient {
   private static @Nullable Object body(HttpClient.Response response)
       throws StorageFailure, InvalidJson {
     if (response.status() >= 400) {
-      throw Records.fromTree(response.body(), Problem.class).toFailure();
+      throw Records.fromTree(response.body(), ErrorResponse.class).toFailure();
     }
     return response.body();
   }
@@ -211,8 +211,8 @@ public final class ServerClient {
   /// The server is at fault, so the advice for clients is left out.
   private static StorageFailure senseless(InvalidJson cause) {
     return new StorageFailure.Unreachable(
-        "the server's answer makes no sense (%s); see whether it is a lumeo of this version"
-            .formatted(String.valueOf(cause.getMessage()).split(";", 2)[0]),
+        "the server's answer makes no sense (%s); see whether it is a Lumeo of this version"
+            .formatted(cause.problem().detail()),
         cause);
   }
 }

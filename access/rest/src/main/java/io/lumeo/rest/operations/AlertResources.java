@@ -2,13 +2,14 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.agent.watch.Watch;
 import io.lumeo.alerts.Alert;
+import io.lumeo.alerts.AlertFix;
 import io.lumeo.alerts.KnownAlert;
 import io.lumeo.alerts.LabelMatcher;
-import io.lumeo.alerts.Remedy;
-import io.lumeo.alerts.Severity;
 import io.lumeo.alerts.Silence;
 import io.lumeo.alerts.Status;
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.ProblemView;
+import io.lumeo.problem.Severity;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.Page;
@@ -73,6 +74,7 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
   public record AlertView(
       String id,
       String rule,
+      ProblemView problem,
       Alert.Phase state,
       Severity severity,
       Status status,
@@ -93,6 +95,7 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
       return new AlertView(
           alert.fingerprint(),
           alert.rule(),
+          ProblemView.of(known.problem()),
           alert.phase(),
           known.severity(),
           known.status(),
@@ -102,7 +105,7 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
           known.text().title(),
           known.text().meaning(),
           known.text().next(),
-          Remedy.of(alert, watch.commandOptions()).stream().map(RemedyView::of).toList(),
+          AlertFix.of(alert, watch.commandOptions()).stream().map(RemedyView::of).toList(),
           known.since(),
           known.silence().map(Silence::id).orElse(null),
           Double.isFinite(alert.value()) ? Double.valueOf(alert.value()) : null,
@@ -132,13 +135,13 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
   /// @param command does the same in a shell
   public record RemedyView(
       String id,
-      Remedy.Action action,
+      AlertFix.Action action,
       @Nullable String change,
       @Nullable String volume,
       @Nullable Long sizeBytes,
       @Nullable String policy,
       String command) {
-    static RemedyView of(Remedy remedy) {
+    static RemedyView of(AlertFix remedy) {
       var change = remedy.change();
       return new RemedyView(
           remedy.id(),
@@ -166,7 +169,7 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
               .formatted(call.caller().name(), system));
     }
     var remedy =
-        Remedy.of(alert, managed.watch().commandOptions()).stream()
+        AlertFix.of(alert, managed.watch().commandOptions()).stream()
             .filter(any -> any.id().equals(call.segment("remedy")))
             .findFirst()
             .orElseThrow(() ->

@@ -10,6 +10,7 @@ import io.lumeo.configuration.Mistake;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.SourceText;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.ResourceGroup;
@@ -160,7 +161,8 @@ final class ConfigurationResources implements ResourceGroup {
     var sources = managed.files().read();
     if (!history().sources(latest()).equals(Optional.of(sources))) {
       throw new StorageException.Busy(
-          "the configuration's files have changes that are not in force; 'lumeo config apply' first");
+          "the configuration's files have changes that are not in force",
+          RemedyAction.APPLY_CONFIG.of().withInstruction("'{command}' first"));
     }
     return new PolicyEditor(sources, managed.configuration());
   }

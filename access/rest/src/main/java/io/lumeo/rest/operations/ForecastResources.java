@@ -1,7 +1,6 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.watch.ForecastView;
-import io.lumeo.alerts.Severity;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
@@ -11,6 +10,8 @@ import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Resolution;
 import io.lumeo.forecasts.Samples;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.problem.Severity;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.ResourceGroup;
@@ -100,7 +101,7 @@ record ForecastResources(ManagedSystems managed, String version) implements Reso
     }
 
     static Need of(Member member, StatusBoard.Condition condition, Instant now) {
-      var doctor = member.commandTarget().line("lumeo doctor");
+      var doctor = member.commandTarget().applyTo(RemedyAction.DIAGNOSE.of()).command();
       return new Need(
           condition.status() == Status.CRITICAL ? Severity.CRITICAL : Severity.WARNING,
           "%s on %s is not healthy".formatted(condition.object(), member.name()),

@@ -34,7 +34,7 @@ final class RecordResources implements ResourceGroup {
 
   /// A report holds all it needs, and no script.
   private static final String REPORT_POLICY =
-      "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'self'";
+      "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
 
   private final ManagedSystems managed;
 

@@ -12,6 +12,7 @@ import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.agent.runs.VerificationRun;
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.ResourceGroup;
@@ -277,14 +278,16 @@ final class SnapshotResources implements ResourceGroup {
               .download(found.host(), found.snapshot(), path, file, new CallProgress(call));
       if (inspection.copied().isEmpty()) {
         throw new StorageFailure.Refused(
-            "%s of %s cannot be downloaded: %s; check the path, or use 'lumeo snapshot restore'"
+            "%s of %s cannot be downloaded: %s"
                 .formatted(
-                    Words.printable(path), found.name(), inspection.findings().getLast().detail()));
+                    Words.printable(path), found.name(), inspection.findings().getLast().detail()),
+            RemedyAction.RESTORE_FILES.of().withInstruction("check the path, or use '{command}'"));
       }
     } catch (StorageFailure.Denied | StorageFailure.CommandFailed failure) {
       throw new StorageException.Unsupported(
-          "this server cannot mount %s, which takes root: %s; use 'lumeo snapshot restore' as root"
-              .formatted(found.name(), failure.getMessage()));
+          "this server cannot mount %s, which takes root: %s"
+              .formatted(found.name(), failure.getMessage()),
+          RemedyAction.RESTORE_FILES.of().withInstruction("use '{command}' as root"));
     }
   }
 

@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.pools.PoolSystem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.rest.ErrorResponse;
 import io.lumeo.rest.NetworkNamespace;
-import io.lumeo.rest.Problem;
 import io.lumeo.rest.Token;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Json;
@@ -217,7 +218,7 @@ class RemoteSystemTest {
 
   @Test
   void aChangeThatNobodyWatchesIsWaitedForAsWell() throws Exception {
-    var problem = Problem.of(Problem.Kind.ALREADY_EXISTS, "there is a volume 'v' already");
+    var problem = ErrorResponse.of(ProblemCode.ALREADY_EXISTS, "there is a volume 'v' already");
     var client =
         client(
             alive(_ -> afterLongWork(answer(Json.text(problem)).replace("200 OK", "409 Conflict"))),
@@ -291,7 +292,7 @@ class RemoteSystemTest {
         .isInstanceOf(StorageFailure.Unreachable.class)
         .message()
         .startsWith("the server's answer makes no sense (")
-        .endsWith("); see whether it is a lumeo of this version")
+        .endsWith("); see whether it is a Lumeo of this version")
         .doesNotContain("give it");
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.rest.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.StatusBoard;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.CommandTarget;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.HostShell;
@@ -19,11 +20,15 @@ class PoolViewTest {
   @Test
   void theCommandInAReasonNamesItsSystem() {
     var inventory = SampleDataPool.inventory();
-    var health = new Health(Health.State.FAILED, "it has failed; run 'lumeo pool check'");
+    var health =
+        new Health(
+            Health.State.FAILED,
+            "it has failed",
+            RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     var failed = Records.with(inventory.pools().getFirst(), "health", health);
 
     assertThat(PoolView.of(inventory, failed, STATUSES, DB1).healthReason())
-        .isEqualTo("it has failed; run 'lumeo pool check --host db1'");
+        .isEqualTo("it has failed; run 'check-pool --host db1'");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.lumeo.cluster.api;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.Vitals;
+import io.lumeo.problem.ProblemView;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,7 @@ public record ClusterRoutes(ClusterCalls calls) {
   /// The health of a cluster.
   ///
   /// @param asyncWalNodes the datanodes for whose disks a client's flush need not wait
-  record Health(Condition status, List<String> problems, List<String> asyncWalNodes) {}
+  record Health(Condition status, List<ProblemView> problems, List<String> asyncWalNodes) {}
 
   /// All of a cluster's state.
   ///
@@ -123,7 +124,8 @@ public record ClusterRoutes(ClusterCalls calls) {
       condition = Condition.HEALTHY;
     }
     var async = status.vitals().stream().filter(Vitals::asyncWal).map(Vitals::node).toList();
-    return new Health(condition, status.publicAttention(), async);
+    return new Health(
+        condition, status.publicProblems().stream().map(ProblemView::of).toList(), async);
   }
 
   private static Recovery recovery(ClusterStatus status) {

@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.FileTotals;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.time.Instant;
@@ -200,7 +201,8 @@ public final class FileRoutes {
     if (gateways.isEmpty()) {
       throw new ClusterException(
           Code.FAILED,
-          "no gateway runs, and masters carry no bytes; start one, or use 'lumeo client upload'");
+          "no gateway runs, and masters carry no bytes",
+          RemedyAction.UPLOAD_FILE.of().withInstruction("start one, or use '{command}'"));
     }
     var gateway = gateways.get(ThreadLocalRandom.current().nextInt(gateways.size()));
     var scheme = request.caller().role() == Peer.Role.ANONYMOUS ? "http://" : "https://";

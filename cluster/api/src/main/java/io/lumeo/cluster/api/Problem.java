@@ -2,17 +2,33 @@ package io.lumeo.cluster.api;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.ProblemSource;
 import io.lumeo.storage.InvalidJson;
 import java.io.IOException;
 
 /// The body of an error response, as RFC 9457 has it.
 ///
 /// @param detail one line: what happened, to what, why, what to do
-record Problem(String title, int status, String detail) {
+record Problem(String title, int status, String detail, ProblemCode code) {
   static final String MEDIA_TYPE = "application/problem+json";
 
   static Reply reply(int status, String detail) {
-    return Reply.json(new Problem(reason(status), status, detail))
+    var code =
+        switch (status) {
+          case 400 -> ProblemCode.BAD_REQUEST;
+          case 403 -> ProblemCode.DENIED;
+          case 404 -> ProblemCode.NOT_FOUND;
+          case 405 -> ProblemCode.METHOD_NOT_ALLOWED;
+          case 416 -> ProblemCode.OUT_OF_RANGE;
+          case 503 -> ProblemCode.FAILED;
+          default -> ProblemCode.INTERNAL;
+        };
+    return reply(status, detail, code);
+  }
+
+  private static Reply reply(int status, String detail, ProblemCode code) {
+    return Reply.json(new Problem(reason(status), status, detail, code))
         .withStatus(status)
         .withHeader("Content-Type", MEDIA_TYPE);
   }
@@ -25,7 +41,8 @@ record Problem(String title, int status, String detail) {
           case InvalidJson _ -> 400;
           default -> 500;
         };
-    return reply(status, String.valueOf(failure.getMessage()));
+    var code = ProblemSource.problemOf(failure).code();
+    return reply(status, String.valueOf(failure.getMessage()), code);
   }
 
   /// The reason phrase of a status, which HTTP allows to be empty.

@@ -3,6 +3,7 @@ package io.lumeo.cluster.backup;
 import io.lumeo.block.StorageException;
 import io.lumeo.buckets.BucketUrl;
 import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Progress;
 import java.io.Closeable;
 import java.io.IOException;
@@ -104,8 +105,10 @@ public final class BackupPlace implements Closeable {
             .filter(it -> it.kind() == BackupKind.DATA)
             .orElseThrow(() ->
                 new StorageException.NotFound(
-                    "%s has no backup of the data; take one with 'lumeo cluster backup --data'"
-                        .formatted(this)))
+                    "%s has no backup of the data".formatted(this),
+                    RemedyAction.BACK_UP_CLUSTER_DATA
+                        .of()
+                        .withInstruction("take one with '{command}'")))
             .name());
   }
 
@@ -122,8 +125,10 @@ public final class BackupPlace implements Closeable {
     var found =
         backup.orElseThrow(() ->
             new StorageException.NotFound(
-                "%s has no backup; name the place that 'lumeo cluster backup' was given"
-                    .formatted(this)));
+                "%s has no backup".formatted(this),
+                RemedyAction.BACK_UP_MASTERS
+                    .of()
+                    .withInstruction("name the place that '{command}' was given")));
     return switch (found.kind()) {
       case METADATA ->
           MetadataArchive.unpack(store.archive(found.name()), store.placeOf(found.name()));

@@ -8,6 +8,7 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.Stripe;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.Records;
@@ -171,8 +172,8 @@ final class DataBackupWriter {
     leftOut.add(extent.pid());
     if (state.stripes().ofFragment(extent.pid()).filter(this::decodes).isEmpty()) {
       throw new StorageException.Failed(
-          "no backup was taken, as extent %d cannot be read (%s); see 'lumeo cluster status'"
-              .formatted(extent.pid(), why));
+          "no backup was taken, as extent %d cannot be read (%s)".formatted(extent.pid(), why),
+          RemedyAction.SHOW_CLUSTER.of().withInstruction("see '{command}'"));
     }
     LOG.log(
         Level.WARNING,

@@ -2,6 +2,7 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.pools.PoolFailures;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 
@@ -14,19 +15,21 @@ final class ClusterFailures {
     if (!(failure instanceof ClusterException known)) {
       return PoolFailures.of(what, failure);
     }
-    var text = "could not %s: %s".formatted(what, known.getMessage());
+    var text = "could not %s: %s".formatted(what, known.problem().detail());
+    var remedies = known.problem().remedies().toArray(Remedy[]::new);
     return switch (known.code()) {
-      case UNREACHABLE, NOT_LEADER -> new StorageFailure.Unreachable(text, failure);
-      case BUSY, LEASE_LOST -> new StorageFailure.Busy(text);
-      case STALE -> new StorageFailure.Moved(text);
-      case NOT_FOUND -> new StorageFailure.NotFound(text);
-      case ALREADY_EXISTS -> new StorageFailure.AlreadyExists(text);
-      case INVALID -> new StorageFailure.InvalidArgument(text);
-      case REFUSED -> new StorageFailure.Refused(text);
-      case DENIED -> new StorageFailure.Denied(text);
-      case NO_SPACE -> new StorageFailure.OutOfSpace(text, 0);
-      case DAMAGED -> new StorageFailure.Damaged(text, failure);
-      case NO_SESSION, OUT_OF_ORDER, FAILED -> new StorageFailure.CommandFailed(text, failure);
+      case UNREACHABLE, NOT_LEADER -> new StorageFailure.Unreachable(text, failure, remedies);
+      case BUSY, LEASE_LOST -> new StorageFailure.Busy(text, remedies);
+      case STALE -> new StorageFailure.Moved(text, remedies);
+      case NOT_FOUND -> new StorageFailure.NotFound(text, remedies);
+      case ALREADY_EXISTS -> new StorageFailure.AlreadyExists(text, remedies);
+      case INVALID -> new StorageFailure.InvalidArgument(text, remedies);
+      case REFUSED -> new StorageFailure.Refused(text, remedies);
+      case DENIED -> new StorageFailure.Denied(text, remedies);
+      case NO_SPACE -> new StorageFailure.OutOfSpace(text, 0, remedies);
+      case DAMAGED -> new StorageFailure.Damaged(text, failure, remedies);
+      case NO_SESSION, OUT_OF_ORDER, FAILED ->
+          new StorageFailure.CommandFailed(text, failure, remedies);
     };
   }
 }

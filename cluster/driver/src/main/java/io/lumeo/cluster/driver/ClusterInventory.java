@@ -3,6 +3,8 @@ package io.lumeo.cluster.driver;
 import io.lumeo.cluster.protocol.AdminRequest.Volumes;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
@@ -47,8 +49,8 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
           new PoolRemedies(
               Map.of(),
               "The cluster checks and mends itself; its status says what it waits for.",
-              "lumeo cluster status",
-              "Add a disk or a datanode to the cluster."),
+              RemedyAction.SHOW_CLUSTER.of().readOnly(),
+              Remedy.manual("Add a disk or a datanode to the cluster.")),
           VolumeOptions.ALL,
           null,
           PoolTraits.Sharing.NOTHING);
@@ -62,18 +64,20 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
     var ordered =
         volumes.volumes().stream()
             .sorted(Comparator.comparing(VolumeInfo::createdAt).thenComparing(VolumeInfo::name));
+    boolean isStale = status.stale() || volumes.stale();
     return new Inventory(
         system,
         now,
         List.of(pool(volumes.sequence())),
         ordered.map(this::volume).toList(),
         List.of(),
-        status.stale() || volumes.stale() ? List.of(Inventory.STALE) : List.of());
+        isStale ? List.of(Inventory.STALE) : List.of(),
+        isStale);
   }
 
   /// Of the pool. What is promised counts as used, since nobody else can have it.
   UsageSample usage() {
-    return new UsageSample(status.uuid(), data(), null, ClusterTroubles.of(status).health());
+    return new UsageSample(status.uuid(), data(), null, ClusterHealthCheck.of(status).health());
   }
 
   private Usage data() {
@@ -97,7 +101,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         sequence,
         null,
         new TreeSet<>(),
-        ClusterTroubles.of(status).health(),
+        ClusterHealthCheck.of(status).health(),
         EnumSet.of(Capability.THIN_SNAPSHOT, Capability.SNAPSHOTS_AT_ONCE, Capability.NODES),
         Layout.PLAIN,
         null,

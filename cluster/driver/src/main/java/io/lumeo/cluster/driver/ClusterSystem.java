@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.VolumeInfo;
 import io.lumeo.pools.PoolInspections;
 import io.lumeo.pools.PoolParts;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangeLocks;
@@ -133,12 +134,9 @@ final class ClusterSystem implements StorageSystem {
     var spaces =
         spaces(look.volumes().values()).stream()
             .collect(Collectors.toMap(SnapshotSpace::snapshot, space -> space));
-    return new CheckResult(
-        look.inventory(),
-        ClusterTroubles.of(look.status())
-            .symptoms(
-                advisors.apply(look.inventory()).withSpaces(spaces),
-                Silences.examine(look.status())));
+    return ClusterHealthCheck.of(look.status())
+        .result(
+            advisors.apply(look.inventory()).withSpaces(spaces), Silences.examine(look.status()));
   }
 
   /// Only of the pool: the figures of volumes change with a scan, and come with the inventory.
@@ -221,7 +219,10 @@ final class ClusterSystem implements StorageSystem {
   public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
     if (host == null) {
       throw new StorageFailure.Unsupported(
-          "no host looks into the volumes of this pool; mount the snapshot with 'lumeo volume mount' and look yourself");
+          "no host looks into the volumes of this pool",
+          RemedyAction.MOUNT_VOLUME
+              .of()
+              .withInstruction("mount the snapshot with '{command}' and look yourself"));
     }
     return inspections().inspect(request, progress);
   }

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.problem.ProblemView;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param stale whether no master has a majority, so that all of this may be old
 /// @param healthReason what is wrong, or empty
-/// @param attention what needs an operator, the most urgent first, each with what to do
+/// @param problems what needs an operator, the most urgent first, each with what to do
 /// @param notes information that does not affect the health
 /// @param leader the master that leads, or null
 /// @param repairBytesPerSecond the most that repair copies to one datanode; 0 for no limit
@@ -21,8 +22,8 @@ public record ClusterView(
     boolean stale,
     Health.State health,
     String healthReason,
-    List<String> attention,
-    List<String> notes,
+    List<ProblemView> problems,
+    List<ProblemView> notes,
     @Nullable String leader,
     long term,
     boolean rebalancing,
@@ -47,15 +48,15 @@ public record ClusterView(
       List<ClusterStatus.Wait> waiting) {}
 
   static ClusterView of(ClusterStatus status) {
-    var health = ClusterTroubles.of(status).health();
+    var health = ClusterHealthCheck.of(status).health();
     var healing = status.healing();
     return new ClusterView(
         status.uuid(),
         status.stale(),
         health.state(),
-        health.reason(),
-        status.actionRequired(),
-        status.notes(),
+        health.message(),
+        status.actionRequired().stream().map(ProblemView::of).toList(),
+        status.notes().stream().map(ProblemView::of).toList(),
         status.stale() ? null : status.masters().leader(),
         status.masters().term(),
         healing.rebalancing(),

@@ -7,6 +7,7 @@ import io.lumeo.cluster.protocol.AdminRequest.ExtentInfo;
 import io.lumeo.cluster.protocol.AdminRequest.Volumes;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -145,8 +146,10 @@ final class Masters {
     if (client == null) {
       if (Files.notExists(folder) || (Files.isReadable(folder) && !Credentials.exist(folder))) {
         throw new StorageFailure.NotFound(
-            "%s holds no administrator's credentials; name the folder that 'lumeo cluster init' made"
-                .formatted(folder));
+            "%s holds no administrator's credentials".formatted(folder),
+            RemedyAction.CREATE_CLUSTER
+                .of()
+                .withInstruction("name the folder that '{command}' made"));
       }
       try {
         client = AdminClient.open(folder);

@@ -6,6 +6,7 @@ import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer.Role;
 import io.lumeo.cluster.protocol.Software;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.RetryWindow;
 import io.lumeo.storage.StorageFailure;
@@ -249,7 +250,8 @@ public final class RollingUpgrade {
   private static void requireNone(Optional<String> obstacle) throws StorageFailure {
     if (obstacle.isPresent()) {
       throw new StorageFailure.Refused(
-          "the upgrade does not begin: %s; see 'lumeo cluster status'".formatted(obstacle.get()));
+          "the upgrade does not begin: %s".formatted(obstacle.get()),
+          RemedyAction.SHOW_CLUSTER.of().withInstruction("see '{command}'"));
     }
   }
 

@@ -1,8 +1,10 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.driver.ClusterTroubles.Problem;
 import io.lumeo.cluster.protocol.Vitals;
-import io.lumeo.storage.Trouble;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,10 +25,13 @@ final class Slowness {
     var found = new ArrayList<Problem>();
     if (areAllSlow(datanodes, Vitals::diskMicros)) {
       found.add(
-          slow(
+          Problem.of(
+              ProblemCode.CLUSTER_SLOW,
               ClusterInventory.POOL,
               "the disks of all busy datanodes are slow",
-              "Add disks or datanodes, or limit repair with 'lumeo cluster repair --limit'."));
+              RemedyAction.LIMIT_REPAIR
+                  .of("RATE")
+                  .withInstruction("Add disks or datanodes, or limit repair: {command}")));
     } else if (areAllSlow(datanodes, Vitals::roundTripMicros)) {
       found.add(
           slow(
@@ -77,6 +82,6 @@ final class Slowness {
   }
 
   private static Problem slow(String object, String detail, String remedy) {
-    return new Problem(Trouble.CLUSTER_SLOW, object, detail, remedy);
+    return Problem.of(ProblemCode.CLUSTER_SLOW, object, detail, Remedy.manual(remedy));
   }
 }

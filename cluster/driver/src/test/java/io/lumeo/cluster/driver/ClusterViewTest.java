@@ -2,8 +2,7 @@ package io.lumeo.cluster.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.driver.ClusterTroubles.Problem;
-import io.lumeo.cluster.protocol.Attention;
+import io.lumeo.cluster.protocol.ClusterProblems;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Geometry;
@@ -12,9 +11,10 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Records;
-import io.lumeo.storage.Trouble;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -29,19 +29,19 @@ class ClusterViewTest {
   void everyLineThatRequiresActionMakesTheClusterAndItsPoolUnhealthy() {
     for (var line :
         List.of(
-            Attention.DISK_FULL.line("a", "d1", 90),
-            Attention.CROWDED.line("1 extent"),
-            ClusterStatus.unheard("d2", "m"),
-            "a line of a later version")) {
+            ClusterProblems.datanodeDiskFull("a", "d1", 90),
+            ClusterProblems.placementViolated(1),
+            ClusterProblems.heartbeatsMissing("d2", "m"),
+            Problem.of(ProblemCode.UNKNOWN, "", ""))) {
       var status = status(List.of(line));
       assertThat(status.isHealthy()).isFalse();
       assertThat(ClusterView.of(status).health())
           .isNotEqualTo(Health.State.OK)
           .isEqualTo(new ClusterInventory(status).usage().health().state());
     }
-    var noted = ClusterView.of(status(List.of(Attention.BACKUP_RUNNING.line())));
+    var noted = ClusterView.of(status(List.of(ClusterProblems.backupRunning())));
     assertThat(noted.health()).isEqualTo(Health.State.OK);
-    assertThat(noted.attention()).isEmpty();
+    assertThat(noted.problems()).isEmpty();
     assertThat(noted.notes()).hasSize(1);
   }
 
@@ -70,7 +70,7 @@ class ClusterViewTest {
   void aClusterIsNotCalledOkWhileADatanodeIsSilent() {
     assertThat(ClusterView.of(status(List.of())).health()).isEqualTo(Health.State.OK);
 
-    var view = ClusterView.of(status(List.of(ClusterStatus.unheard("d2", "m"))));
+    var view = ClusterView.of(status(List.of(ClusterProblems.heartbeatsMissing("d2", "m"))));
 
     assertThat(view.health()).isEqualTo(Health.State.DEGRADED);
     assertThat(view.healthReason()).startsWith("d2 is silent");
@@ -80,13 +80,13 @@ class ClusterViewTest {
   void theDoctorTellsOfTooFewZonesButNotOfTheOnlyOne() {
     assertThat(Machines.of(datanodes(3)).shortage(CODE)).isEmpty();
     assertThat(Machines.of(datanodes(1)).shortage(CODE)).isPresent();
-    assertThat(Machines.of(datanodes(1)).attention(CODE)).isEmpty();
+    assertThat(Machines.of(datanodes(1)).problem(CODE)).isEmpty();
 
-    var told = status(Machines.of(datanodes(2)).attention(CODE).stream().toList());
+    var told = status(Machines.of(datanodes(2)).problem(CODE).stream().toList());
 
-    assertThat(ClusterTroubles.of(told).findings(Map.of()))
-        .extracting(Problem::trouble)
-        .containsExactly(Trouble.ZONES_TOO_FEW);
+    assertThat(ClusterHealthCheck.of(told).findings(Map.of()))
+        .extracting(Problem::code)
+        .containsExactly(ProblemCode.ZONES_TOO_FEW);
   }
 
   private static List<ClusterStatus.Datanode> datanodes(int zones) {
@@ -97,7 +97,7 @@ class ClusterViewTest {
         .toList();
   }
 
-  private static ClusterStatus status(List<String> attention) {
+  private static ClusterStatus status(List<Problem> reported) {
     return new ClusterStatus(
         "uuid",
         false,
@@ -109,7 +109,7 @@ class ClusterViewTest {
         SPACE,
         new ClusterStatus.Healing(
             0, 0, 0, 0, 0, false, 0, List.of(), List.of(), List.of(), List.of()),
-        attention,
+        reported,
         List.of(),
         List.of());
   }

@@ -2,8 +2,8 @@ package io.lumeo.cluster.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.driver.ClusterTroubles.Problem;
 import io.lumeo.cluster.protocol.Vitals;
+import io.lumeo.problem.Problem;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.Replica;
 import io.lumeo.cluster.protocol.Slot;
 import io.lumeo.cluster.protocol.Stripe;
 import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -144,8 +145,9 @@ public final class StripeReader {
                 ? completedFuture(List.copyOf(copies))
                 : ClusterException.failure(
                     someDown ? Code.UNREACHABLE : Code.DAMAGED,
-                    "too few replicas can read block %d of extent %d; see: lumeo cluster status"
-                        .formatted(block, original.pid())));
+                    "too few replicas can read block %d of extent %d"
+                        .formatted(block, original.pid()),
+                    RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}")));
   }
 
   CompletableFuture<MemorySegment> fetchBlock(Slot extent, Replica replica, int block) {
@@ -199,8 +201,8 @@ public final class StripeReader {
     if (!replicas.hasNext()) {
       return ClusterException.failure(
           allDamaged ? Code.DAMAGED : Code.UNREACHABLE,
-          "no replica can read block %d of extent %d; see: lumeo cluster status"
-              .formatted(block, extent.pid()));
+          "no replica can read block %d of extent %d".formatted(block, extent.pid()),
+          RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}"));
     }
     return fetchBlock(extent, replicas.next(), block)
         .exceptionallyCompose(thrown -> {

@@ -7,6 +7,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Replica;
+import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,7 +28,8 @@ final class SegmentReader {
 
   /// For when every datanode answers that it has no replica.
   private static final String GONE =
-      "they are gone, as when the file was deleted or moved after the backup that the masters were restored from; see lumeo cluster restore";
+      "they are gone, as when the file was deleted or moved after the backup that the masters were restored from; see %s"
+          .formatted(RemedyAction.SHOW_RESTORE.of().command());
 
   private final Surroundings around;
   private final CodedReader coded;

@@ -15,6 +15,7 @@ import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.Span;
+import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -187,7 +188,8 @@ final class SegmentWriter {
       var written = held.volume.write(offset - noteBytes, withNote(held, offset), small);
       return around.within(
           around.timings().lease().multipliedBy(20),
-          "the datanodes do not take the bytes; lumeo cluster status tells why",
+          "the datanodes do not take the bytes; %s tells why"
+              .formatted(RemedyAction.SHOW_CLUSTER.of().command()),
           small ? written : written.thenCompose(_ -> flush(held)));
     }
 

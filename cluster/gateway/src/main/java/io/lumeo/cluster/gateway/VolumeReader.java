@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -222,8 +223,9 @@ final class VolumeReader {
   private ClusterException unreadable(Slot slot, ClusterException failure) {
     return new ClusterException(
         failure.code(),
-        "no replica of extent %d of %s can be read (%s); see: lumeo cluster status"
-            .formatted(slot.pid(), lease, failure.getMessage()));
+        "no replica of extent %d of %s can be read (%s)"
+            .formatted(slot.pid(), lease, failure.getMessage()),
+        RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}"));
   }
 
   private static MemorySegment join(

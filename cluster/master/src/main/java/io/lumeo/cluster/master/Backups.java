@@ -6,10 +6,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterProblems;
 import io.lumeo.cluster.protocol.Done;
+import io.lumeo.problem.Problem;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -83,10 +84,9 @@ final class Backups {
     return Futures.done();
   }
 
-  Stream<String> attention() {
+  Stream<Problem> problems() {
     return Stream.concat(
-        findings.attention(),
-        state.dataBackup().stream().map(_ -> Attention.BACKUP_RUNNING.line()));
+        findings.problems(), state.dataBackup().stream().map(_ -> ClusterProblems.backupRunning()));
   }
 
   private CompletableFuture<Done> freeze(String id) {

@@ -10,6 +10,7 @@ import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Replica;
 import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.problem.RemedyAction;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -90,7 +91,8 @@ final class Coder {
     for (var due : page.commands().entrySet()) {
       if (rejections.getOrDefault(due.getValue().volume(), 0) >= MAX_REJECTIONS) {
         refusalsSoFar.add(
-            "replicas differ although their checksums are good; mend them with 'lumeo client verify' of their files");
+            "replicas differ although their checksums are good; mend them with '%s' of their files"
+                .formatted(RemedyAction.VERIFY_FILES.of().command()));
         continue;
       }
       try {

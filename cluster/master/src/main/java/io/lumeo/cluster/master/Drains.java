@@ -9,6 +9,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.GatewayRequest;
+import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -76,7 +77,8 @@ final class Drains {
       if (extent.phase() == Extent.Phase.LOST) {
         return ClusterException.failure(
             Code.BUSY,
-            "an extent was being written, and has lost all its replicas; bring one back, or see: lumeo cluster salvage --help");
+            "an extent was being written, and has lost all its replicas",
+            RemedyAction.EXPLAIN_SALVAGE.of().withInstruction("bring one back, or see: {command}"));
       }
       if (extent.phase() != Extent.Phase.CLOSED
           && extent.current().stream()

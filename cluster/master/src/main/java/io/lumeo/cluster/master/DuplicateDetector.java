@@ -3,12 +3,13 @@ package io.lumeo.cluster.master;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.metadata.Node;
-import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterProblems;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Done;
+import io.lumeo.problem.Problem;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +20,7 @@ import java.util.stream.Stream;
 final class DuplicateDetector {
   private record Owner(DatanodeStatus status, long heardNanos) {}
 
-  private record Duplicate(String message, long firstNanos, long lastNanos) {}
+  private record Duplicate(Problem problem, long firstNanos, long lastNanos) {}
 
   private final Term term;
   private final Map<String, Owner> owners = new TreeMap<>();
@@ -60,10 +61,10 @@ final class DuplicateDetector {
   }
 
   /// A single refusal is not reported: it may be the late heartbeat of a process that has ended.
-  Stream<String> attention() {
+  Stream<Problem> problems() {
     return duplicates.values().stream()
         .filter(it -> it.lastNanos() - it.firstNanos() >= term.timings().heartbeat().toNanos())
-        .map(Duplicate::message);
+        .map(Duplicate::problem);
   }
 
   private DatanodeStatus owner(DatanodeStatus sender) {
@@ -88,13 +89,13 @@ final class DuplicateDetector {
   }
 
   private CompletableFuture<Done> refuse(DatanodeStatus sender, DatanodeStatus owner) {
-    var message =
-        Attention.DUPLICATE_IDENTITY.line(sender.node(), owner.address(), sender.address());
+    var problem =
+        ClusterProblems.duplicateIdentity(sender.node(), owner.address(), sender.address());
     var earlier = duplicates.get(sender.incarnation());
     duplicates.put(
         sender.incarnation(),
         new Duplicate(
-            message, earlier == null ? term.nanos() : earlier.firstNanos(), term.nanos()));
-    return ClusterException.failure(Code.ALREADY_EXISTS, message);
+            problem, earlier == null ? term.nanos() : earlier.firstNanos(), term.nanos()));
+    return ClusterException.failure(Code.ALREADY_EXISTS, problem.message());
   }
 }

@@ -6,13 +6,14 @@ import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.CommandCodec;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterProblems;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.problem.Problem;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -83,16 +84,16 @@ final class Findings {
                     : failedFuture(failure));
   }
 
-  Stream<String> attention() {
-    var lines = new ArrayList<String>();
-    latecomers.keySet().forEach(node -> lines.add(keptOut(node)));
+  Stream<Problem> problems() {
+    var problems = new ArrayList<Problem>();
+    latecomers.keySet().forEach(node -> problems.add(ClusterProblems.datanodeStale(node)));
     if (state.foundExtents() > 0) {
-      lines.add(Attention.EXTENTS_FOUND.line(state.foundExtents()));
+      problems.add(ClusterProblems.extentsOrphaned(state.foundExtents()));
     }
     if (state.files().heldSegments() > 0) {
-      lines.add(Attention.SEGMENTS_HELD.line(state.files().heldSegments()));
+      problems.add(ClusterProblems.segmentsHeld(state.files().heldSegments()));
     }
-    return lines.stream();
+    return problems.stream();
   }
 
   private CompletableFuture<Done> empty(DatanodeStatus status) {
@@ -116,6 +117,6 @@ final class Findings {
   }
 
   private static String keptOut(String node) {
-    return Attention.KEPT_OUT.line(node);
+    return ClusterProblems.datanodeStale(node).message();
   }
 }

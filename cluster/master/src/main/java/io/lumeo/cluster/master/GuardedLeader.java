@@ -4,15 +4,16 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.metadata.HistoryMarkers;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterProblems;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Request;
+import io.lumeo.problem.Problem;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -104,7 +105,7 @@ final class GuardedLeader implements Office {
               });
       default ->
           ClusterException.failure(
-              markers.witness().isPresent() ? Code.FAILED : Code.NOT_LEADER, reason());
+              markers.witness().isPresent() ? Code.FAILED : Code.NOT_LEADER, reason().message());
     };
   }
 
@@ -123,11 +124,11 @@ final class GuardedLeader implements Office {
     return heard != null && !term.hasPassed(term.timings().suspect(), heard);
   }
 
-  private String reason() {
+  private Problem reason() {
     return markers
         .witness()
-        .map(Attention.ROLLED_BACK::line)
+        .map(ClusterProblems::rollbackDetected)
         .orElseGet(
-            () -> Attention.HISTORY_UNCONFIRMED.line(String.join(", ", rollbacks.awaited())));
+            () -> ClusterProblems.historyUnconfirmed(String.join(", ", rollbacks.awaited())));
   }
 }

@@ -16,6 +16,7 @@ import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.Lease;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.problem.RemedyAction;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -158,8 +159,11 @@ final class Leases {
         .filter(down -> !down.isEmpty())
         .findFirst()
         .map(down ->
-            "volume %s was being written on %s, which is down; start it, or see: lumeo cluster salvage --help"
-                .formatted(volume.name(), String.join(" and ", down)))
+            "volume %s was being written on %s, which is down; start it, or see: %s"
+                .formatted(
+                    volume.name(),
+                    String.join(" and ", down),
+                    RemedyAction.EXPLAIN_SALVAGE.of().command()))
         .orElse("volume %s is being recovered after its last gateway".formatted(volume.name()));
   }
 

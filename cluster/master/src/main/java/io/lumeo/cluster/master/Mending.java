@@ -6,6 +6,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.problem.RemedyAction;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -81,8 +82,8 @@ final class Mending {
     if (node == null) {
       return ClusterException.failure(
           Code.BUSY,
-          "fragment %d has no replica that is up, and repair rebuilds it by itself; see: lumeo cluster status"
-              .formatted(pid));
+          "fragment %d has no replica that is up, and repair rebuilds it by itself".formatted(pid),
+          RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}"));
     }
     suspect(pid, node);
     return syncs

@@ -6,6 +6,7 @@ import io.lumeo.cluster.metadata.Outcome;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.problem.RemedyAction;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,8 +38,8 @@ final class Proposals {
     if (oldest.isBefore(settings.requiredVersion().apply(command))) {
       return ClusterException.failure(
           Code.REFUSED,
-          "a master still runs protocol %s, and could not follow this change; finish 'lumeo cluster upgrade'"
-              .formatted(oldest));
+          "a master still runs protocol %s, and could not follow this change".formatted(oldest),
+          RemedyAction.UPGRADE_CLUSTER.of().withInstruction("finish '{command}'"));
     }
     int bytes = CommandCodec.encode(command).length;
     if (bytes > MAX_BYTES) {

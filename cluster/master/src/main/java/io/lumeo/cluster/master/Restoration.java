@@ -17,6 +17,8 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.RemedyAction;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -92,7 +94,8 @@ final class Restoration implements Office {
       default ->
           ClusterException.failure(
               Code.BUSY,
-              "the masters are being restored from a backup; lumeo cluster restore tells how far that is");
+              "the masters are being restored from a backup",
+              RemedyAction.SHOW_RESTORE.of().withInstruction("{command} tells how far that is"));
     };
   }
 
@@ -158,7 +161,7 @@ final class Restoration implements Office {
           "master %s leads and has no backup; unpack it there too, and restart that master"
               .formatted(term.log().status().self()));
     }
-    var reasons = new ArrayList<>(duplicates.attention().toList());
+    var reasons = new ArrayList<>(duplicates.problems().map(Problem::message).toList());
     var expected = new TreeSet<>(seen.keySet());
     expected.addAll(backup.datanodes());
     expected.removeAll(without);
@@ -189,7 +192,11 @@ final class Restoration implements Office {
       loading = true;
       term.when(
           settle(backup).thenCompose(image -> load(image, 0)),
-          _ -> LOG.log(Level.WARNING, "the masters are restored; see lumeo cluster restore"),
+          _ ->
+              LOG.log(
+                  Level.WARNING,
+                  "the masters are restored; see %s"
+                      .formatted(RemedyAction.SHOW_RESTORE.of().command())),
           failure -> {
             LOG.log(Level.WARNING, () -> "the restore is tried again: " + failure.getMessage());
             lastFailure = failure.getMessage();

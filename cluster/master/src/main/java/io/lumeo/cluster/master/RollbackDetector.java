@@ -5,9 +5,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.HistoryMarkers;
 import io.lumeo.cluster.metadata.Node;
-import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterProblems;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Done;
@@ -161,7 +161,7 @@ final class RollbackDetector {
   private CompletableFuture<Done> recordRollback(String node) {
     contradicted = true;
     agreeing.remove(node);
-    var message = Attention.ROLLED_BACK.line(node);
+    var message = ClusterProblems.rollbackDetected(node).message();
     CompletableFuture<?> recorded =
         markers.witness().isPresent()
             ? Futures.done()

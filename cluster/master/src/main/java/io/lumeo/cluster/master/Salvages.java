@@ -7,6 +7,7 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
+import io.lumeo.problem.RemedyAction;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -60,8 +61,9 @@ final class Salvages {
                 ? Futures.done()
                 : ClusterException.failure(
                     Code.REFUSED,
-                    "extent %d may have a replica on %s, so it is not given up; see: lumeo cluster status"
-                        .formatted(extent.pid(), String.join(" or ", up(extent)))));
+                    "extent %d may have a replica on %s, so it is not given up"
+                        .formatted(extent.pid(), String.join(" or ", up(extent))),
+                    RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}")));
   }
 
   private List<String> up(Extent extent) {

@@ -3,7 +3,7 @@ package io.lumeo.cluster.master;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Volume;
-import io.lumeo.cluster.protocol.Attention;
+import io.lumeo.cluster.protocol.ClusterProblems;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Machines;
@@ -11,6 +11,7 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.Vitals;
+import io.lumeo.problem.Problem;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,7 +42,7 @@ final class StatusReport {
   private final ClusterState state;
   private final ReplicatedLog.Status masters;
   private final List<ClusterStatus.Datanode> datanodes;
-  private final List<String> attention = new ArrayList<>();
+  private final List<Problem> problems = new ArrayList<>();
   private List<String> unreadableVolumes = List.of();
   private List<String> overdue = List.of();
   private List<Vitals> vitals = List.of();
@@ -56,7 +57,7 @@ final class StatusReport {
   /// What any master can say.
   ClusterStatus stale() {
     if (masters.leader() == null || masters.leader().equals(masters.self())) {
-      attention.add(Attention.NO_MAJORITY.line());
+      problems.add(ClusterProblems.quorumLost());
     }
     unavailable(Set.of());
     datanodes.forEach(this::datanode);
@@ -66,7 +67,7 @@ final class StatusReport {
   /// The status of a leader that serves nothing. Every extent counts as unavailable.
   ///
   /// @param isUp by a datanode's id: this leader records no liveness in the state
-  ClusterStatus halted(String reason, Predicate<String> isUp) {
+  ClusterStatus halted(Problem reason, Predicate<String> isUp) {
     datanodes.replaceAll(it ->
         new ClusterStatus.Datanode(
             it.status(),
@@ -76,8 +77,8 @@ final class StatusReport {
             it.extents(),
             it.safeToStop(),
             it.remainingExtents()));
-    attention.add(reason);
-    masters.silent().forEach(node -> attention.add(Attention.MASTER_SILENT.line(node)));
+    problems.add(reason);
+    masters.silent().forEach(node -> problems.add(ClusterProblems.masterDown(node)));
     int others = state.extentCount() - state.unavailableExtents();
     return status(false, List.of(), healing(others, 0, 0, List.of(), List.of()));
   }
@@ -89,31 +90,30 @@ final class StatusReport {
     var lost = mending.lostExtents();
     unavailable(lost);
     stuck(leader.recovery().stuckExtents());
-    leader.duplicates().attention().forEach(attention::add);
-    masters.silent().forEach(node -> attention.add(Attention.MASTER_SILENT.line(node)));
+    leader.duplicates().problems().forEach(problems::add);
+    masters.silent().forEach(node -> problems.add(ClusterProblems.masterDown(node)));
     for (var wait : tally(Stream.concat(mending.waits(), repair.obstacles()))) {
-      attention.add(Attention.NOT_HEALED.line(extents(wait.extents()), wait.reason()));
+      problems.add(ClusterProblems.repairBlocked(wait.extents(), wait.reason()));
     }
     datanodes.forEach(this::datanode);
     for (var datanode : datanodes) {
       if (leader.detector().isSuspected(datanode.status().node())) {
-        attention.add(ClusterStatus.unheard(datanode.status().node(), masters.self()));
+        problems.add(ClusterProblems.heartbeatsMissing(datanode.status().node(), masters.self()));
       }
     }
     for (var wait : tally(leader.coder().waits())) {
-      attention.add(Attention.NOT_CODED.line(extents(wait.extents()), wait.reason()));
+      problems.add(ClusterProblems.erasureCodingBlocked(wait.extents(), wait.reason()));
     }
     zones();
     overdue = leader.maintenance().overdue();
     overdue.forEach(node ->
-        attention.add(
-            Attention.MAINTENANCE_OVERDUE.line(node, Maintenance.PATIENCE.toHours(), node)));
+        problems.add(ClusterProblems.maintenanceOverdue(node, Maintenance.PATIENCE.toHours())));
     crowded(leader.rebalancer().crowdedExtents());
     var listed = leader.gateways().list();
     listed.stream()
         .filter(gateway -> !gateway.up())
-        .forEach(gateway -> attention.add(Attention.GATEWAY_DOWN.line(gateway.node())));
-    leader.backups().attention().forEach(attention::add);
+        .forEach(gateway -> problems.add(ClusterProblems.gatewayDown(gateway.node())));
+    leader.backups().problems().forEach(problems::add);
     var waiting =
         tally(
             Stream.of(mending.waits(), repair.waits(), leader.rebalancer().waits())
@@ -133,8 +133,7 @@ final class StatusReport {
     int count = state.unavailableExtents() + lost.size();
     if (count > 0) {
       unreadableVolumes = names(state.unreadableVolumes(lost, MOST_NAMES + 1).stream());
-      attention.add(
-          Attention.UNREADABLE.line(extents(count), String.join(", ", unreadableVolumes)));
+      problems.add(ClusterProblems.extentsUnreadable(count, String.join(", ", unreadableVolumes)));
     }
   }
 
@@ -145,8 +144,8 @@ final class StatusReport {
               .flatMap(extent -> Stream.ofNullable(extent.writer()))
               .distinct()
               .flatMap(uuid -> state.volume(uuid).stream());
-      attention.add(
-          Attention.LEFT_OPEN.line(extents(stuck.size()), String.join(", ", names(volumes))));
+      problems.add(
+          ClusterProblems.extentsUnrecoverable(stuck.size(), String.join(", ", names(volumes))));
     }
   }
 
@@ -154,14 +153,14 @@ final class StatusReport {
     var machines = Machines.of(datanodes);
     state.files().rules().stream()
         .flatMap(rule -> Stream.ofNullable(rule.redundancy().coding()))
-        .flatMap(code -> machines.attention(code).stream())
+        .flatMap(code -> machines.problem(code).stream())
         .distinct()
-        .forEach(attention::add);
+        .forEach(problems::add);
   }
 
   private void crowded(int count) {
     if (count > 0) {
-      attention.add(Attention.CROWDED.line(extents(count)));
+      problems.add(ClusterProblems.placementViolated(count));
     }
   }
 
@@ -180,12 +179,12 @@ final class StatusReport {
   private void datanode(ClusterStatus.Datanode datanode) {
     var node = datanode.status().node();
     if (datanode.mode() == NodeMode.DECOMMISSIONING && datanode.remainingExtents() == 0) {
-      attention.add(Attention.DECOMMISSIONED.line(node));
+      problems.add(ClusterProblems.datanodeDecommissioned(node));
       return;
     }
     if (!datanode.up()) {
       if (datanode.mode() != NodeMode.MAINTENANCE) {
-        attention.add(Attention.DATANODE_DOWN.line(node));
+        problems.add(ClusterProblems.datanodeDown(node));
       }
       return;
     }
@@ -196,11 +195,11 @@ final class StatusReport {
             .toList();
     for (var disk : datanode.status().disks()) {
       if (disk.isOutOfSpace()) {
-        attention.add(Attention.FILE_SYSTEM_FULL.line(disk.name(), node));
+        problems.add(ClusterProblems.datanodeFileSystemFull(disk.name(), node));
       } else if (disk.failure() != null) {
-        attention.add(Attention.DISK_FAILED.line(disk.name(), node, disk.failure()));
+        problems.add(ClusterProblems.datanodeDiskFailed(disk.name(), node, disk.failure()));
       } else if (!disk.performance() && isFull(List.of(disk)) && isFull(capacityTier)) {
-        attention.add(Attention.DISK_FULL.line(disk.name(), node, FULL_PERCENT));
+        problems.add(ClusterProblems.datanodeDiskFull(disk.name(), node, FULL_PERCENT));
       }
     }
   }
@@ -242,7 +241,7 @@ final class StatusReport {
         gateways,
         state.space(),
         healing,
-        List.copyOf(attention),
+        List.copyOf(problems),
         List.of(),
         vitals);
   }
@@ -253,9 +252,5 @@ final class StatusReport {
     return counts.entrySet().stream()
         .map(it -> new ClusterStatus.Wait(it.getValue(), it.getKey()))
         .toList();
-  }
-
-  private static String extents(int count) {
-    return count == 1 ? "1 extent" : count + " extents";
   }
 }

@@ -9,6 +9,7 @@ import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.problem.RemedyAction;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -384,8 +385,9 @@ final class FileChanges {
     if (files.memoryBytes >= FileTables.MAX_MEMORY_BYTES) {
       throw new ClusterException(
           Code.NO_SPACE,
-          "the masters keep %d versions of files and have no memory for more; delete some for good, with 'lumeo client delete --now'"
-              .formatted(files.versions.size()));
+          "the masters keep %d versions of files and have no memory for more"
+              .formatted(files.versions.size()),
+          RemedyAction.DELETE_FILES.of().withInstruction("delete some for good, with '{command}'"));
     }
   }
 

@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.RestoreReport;
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -54,8 +55,8 @@ final class FoundExtents {
     if (group == null) {
       throw new ClusterException(
           Code.NOT_FOUND,
-          "nothing was found that is called %s; lumeo cluster restore lists what was"
-              .formatted(command.found()));
+          "nothing was found that is called %s".formatted(command.found()),
+          RemedyAction.SHOW_RESTORE.of().withInstruction("{command} lists what was"));
     }
     if (group.getFirst().label().branch() == ReplicaLabel.FRAGMENT) {
       throw new ClusterException(

@@ -2,6 +2,7 @@ package io.lumeo.cluster.metadata;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,8 +24,8 @@ final class Generations {
     if (inSlot.phase == Extent.Phase.LOST) {
       throw new ClusterException(
           Code.DAMAGED,
-          "%s of %s has lost all its replicas; bring one back, or see: lumeo cluster salvage --help"
-              .formatted(inSlot, row));
+          "%s of %s has lost all its replicas".formatted(inSlot, row),
+          RemedyAction.EXPLAIN_SALVAGE.of().withInstruction("bring one back, or see: {command}"));
     }
     if (inSlot.phase == Extent.Phase.RECOVERING) {
       throw new ClusterException(

@@ -4,6 +4,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.problem.RemedyAction;
 import java.util.Locale;
 
 /// The rules by which nodes join, report and leave.
@@ -179,6 +180,8 @@ final class Membership {
 
   private static ClusterException denied(String why) {
     return new ClusterException(
-        Code.DENIED, "the join token " + why + "; make a new one with lumeo cluster token");
+        Code.DENIED,
+        "the join token %s".formatted(why),
+        RemedyAction.CREATE_JOIN_TOKEN.of().withInstruction("make a new one with {command}"));
   }
 }

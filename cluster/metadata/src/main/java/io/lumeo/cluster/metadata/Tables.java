@@ -4,6 +4,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.problem.RemedyAction;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -119,7 +120,8 @@ final class Tables {
     if (row == null) {
       throw new ClusterException(
           Code.NOT_FOUND,
-          "the cluster has no datanode " + id + "; lumeo cluster status lists them");
+          "the cluster has no datanode %s".formatted(id),
+          RemedyAction.SHOW_CLUSTER.of().withInstruction("{command} lists them"));
     }
     return row;
   }

@@ -5,6 +5,8 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Software;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
@@ -15,6 +17,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -29,7 +32,8 @@ final class Codec {
       Records.subtypes(Request.class).stream()
           .collect(Collectors.toUnmodifiableMap(Codec::name, type -> type));
 
-  record Failure(ClusterException.Code code, String message, @Nullable String leader) {}
+  record Failure(
+      ClusterException.Code code, String message, @Nullable String leader, List<Remedy> remedies) {}
 
   private Codec() {}
 
@@ -94,8 +98,8 @@ final class Codec {
           if (type == null) {
             throw new ClusterException(
                 ClusterException.Code.INVALID,
-                "a node that runs %s does not know the request; finish 'lumeo cluster upgrade'"
-                    .formatted(Software.CURRENT));
+                "a node that runs %s does not know the request".formatted(Software.CURRENT),
+                RemedyAction.UPGRADE_CLUSTER.of().withInstruction("finish '{command}'"));
           }
           yield (Request<?>) bind(fields, frame, type);
         }
@@ -128,7 +132,8 @@ final class Codec {
           case JSON -> bind(fields(frame), frame, type);
           case FAILURE -> {
             var failure = (Failure) bind(fields(frame), frame, Failure.class);
-            throw new ClusterException(failure.code(), failure.message(), failure.leader());
+            throw new ClusterException(
+                failure.code(), failure.message(), failure.leader(), failure.remedies());
           }
           case WRITE, FLUSH, READ -> throw unreadable("it is a request");
         };
@@ -139,7 +144,12 @@ final class Codec {
   }
 
   static Frame failure(long id, ClusterException failure) {
-    var body = new Failure(failure.code(), String.valueOf(failure.getMessage()), failure.leader());
+    var body =
+        new Failure(
+            failure.code(),
+            failure.problem().detail(),
+            failure.leader(),
+            failure.problem().remedies());
     return new Frame(Frame.Kind.FAILURE, id, Json.write(body), Frame.NO_DATA);
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.lumeo.block.TrustedFolder;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,13 +46,18 @@ record CredentialsFolder(Path path) {
     } catch (NoSuchFileException _) {
       throw new ClusterException(
           ClusterException.Code.NOT_FOUND,
-          "%s is missing; join the cluster with a token from 'lumeo cluster token'"
-              .formatted(path.resolve(name)));
+          "%s is missing".formatted(path.resolve(name)),
+          RemedyAction.CREATE_JOIN_TOKEN
+              .of()
+              .withInstruction("join the cluster with a token from '{command}'"));
     } catch (GeneralSecurityException e) {
       throw new ClusterException(
           ClusterException.Code.DAMAGED,
-          "%s cannot be used: %s; move the folder away and join the cluster again with a token from 'lumeo cluster token'"
-              .formatted(path.resolve(name), e.getMessage()));
+          "%s cannot be used: %s".formatted(path.resolve(name), e.getMessage()),
+          RemedyAction.CREATE_JOIN_TOKEN
+              .of()
+              .withInstruction(
+                  "move the folder away and join the cluster again with a token from '{command}'"));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Sha256;
 import java.security.SecureRandom;
 import java.util.HexFormat;
@@ -31,7 +32,10 @@ public record JoinToken(String secret, String fingerprint) {
     if (!parts.matches()) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
-          "that is no join token; copy the whole line that 'lumeo cluster token' prints");
+          "that is no join token",
+          RemedyAction.CREATE_JOIN_TOKEN
+              .of()
+              .withInstruction("copy the whole line that '{command}' prints"));
     }
     return new JoinToken(parts.group(1), parts.group(2));
   }

@@ -7,6 +7,7 @@ import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Service;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.net.SocketException;
@@ -101,8 +102,11 @@ final class Responder {
     if (revoked.revokes(connection.subject())) {
       throw new ClusterException(
           ClusterException.Code.DENIED,
-          "the certificate of %s '%s' is revoked; to join again, move its folder away and use a new token from 'lumeo cluster token'"
-              .formatted(Records.word(peer.role()), peer.id()));
+          "the certificate of %s '%s' is revoked".formatted(Records.word(peer.role()), peer.id()),
+          RemedyAction.CREATE_JOIN_TOKEN
+              .of()
+              .withInstruction(
+                  "to join again, move its folder away and use a new token from '{command}'"));
     }
     // Or a renewal at a master that has not heard of a revocation would undo it.
     boolean claimsAnother =

@@ -98,7 +98,7 @@ class VersionsTest {
     assertThat(ANSWER.versions()).isNotEmpty();
     assertThat(((Map<?, ?>) Json.read(reply.body())).get("versions")).isNull();
     var read = (ClusterStatus) Codec.reply(reply, STATUS);
-    assertThat(read.attention()).isEqualTo(ANSWER.attention());
+    assertThat(read.problems()).isEqualTo(ANSWER.problems());
   }
 
   @Test

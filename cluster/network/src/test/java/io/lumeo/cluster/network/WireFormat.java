@@ -2,6 +2,7 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Request;
+import io.lumeo.problem.UnknownValue;
 import io.lumeo.storage.Records;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -64,7 +65,10 @@ final class WireFormat {
   }
 
   private void describe(Class<?> type, String name) {
-    if (type.isEnum()) {
+    if (Arrays.stream(type.getFields())
+        .anyMatch(it -> it.isAnnotationPresent(UnknownValue.class))) {
+      add("extensible", name);
+    } else if (type.isEnum()) {
       var constants = type.getEnumConstants();
       for (int place = 0; place < constants.length; place++) {
         add("constant", name, "%02d".formatted(place), Records.word((Enum<?>) constants[place]));

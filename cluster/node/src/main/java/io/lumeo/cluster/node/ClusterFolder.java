@@ -8,6 +8,7 @@ import io.lumeo.cluster.network.Enrollment;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -135,7 +136,7 @@ public record ClusterFolder(Path path) {
   private String configurationText() {
     return """
     # The cluster as a storage system, for commands, the console and policies. This file was written
-    # once and is yours; 'lumeo config check --config FILE' says whether it is right.
+    # once and is yours; '%s' says whether it is right.
     state: %s
     audit:
       file: %s
@@ -148,6 +149,7 @@ public record ClusterFolder(Path path) {
       port: 0
     """
         .formatted(
+            RemedyAction.CHECK_CONFIG.of("FILE").command(),
             quoted(path.resolve("state")),
             quoted(path.resolve("state/audit.jsonl")),
             quoted(credentials()));

@@ -2,6 +2,7 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.store.LoggedStore;
+import io.lumeo.problem.RemedyAction;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -96,8 +97,11 @@ final class DiskCounter implements Closeable {
     if (isBehind(dataFolder, folder)) {
       if (LoggedStore.exists(folder)) {
         throw new StorageException.Damaged(
-            "%s was put back to an earlier time, and may have old bytes; stop the datanode, and run 'lumeo cluster resolve-disks' with --set-aside if other datanodes have its data, else with --accept"
-                .formatted(folder));
+            "%s was put back to an earlier time, and may have old bytes".formatted(folder),
+            RemedyAction.RESOLVE_DISKS
+                .of()
+                .withInstruction(
+                    "stop the datanode, and run '{command}' with --set-aside if other datanodes have its data, else with --accept"));
       }
       catchUp(dataFolder, folder);
     }

@@ -3,11 +3,11 @@ package io.lumeo.cluster.node;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.RetryWindow;
@@ -208,9 +208,9 @@ public final class LocalCluster {
     var halted = status.haltReason();
     if (halted.isPresent()) {
       // Waiting does not help after a rollback.
-      throw status.line(Attention.ROLLED_BACK).isPresent()
-          ? new StorageException.Failed(halted.get())
-          : new ClusterException(ClusterException.Code.BUSY, halted.get());
+      throw status.problem(ProblemCode.ROLLBACK_DETECTED).isPresent()
+          ? new StorageException.Failed(halted.get().message())
+          : new ClusterException(ClusterException.Code.BUSY, halted.get().message());
     }
     var present = new HashSet<String>();
     status.masters().members().forEach(member -> present.add(member.node()));

@@ -20,10 +20,11 @@ import io.lumeo.cluster.network.Consensus;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.TlsNetwork;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.Attention;
+import io.lumeo.cluster.protocol.ClusterProblems;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.problem.Problem;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
@@ -145,7 +146,12 @@ final class MasterWiring implements NodeReport {
     }
     return status.leader() == null
         ? List.of("it knows of no leader")
-        : master.rollbackWitness().map(Attention.ROLLED_BACK::line).stream().toList();
+        : master
+            .rollbackWitness()
+            .map(ClusterProblems::rollbackDetected)
+            .map(Problem::message)
+            .stream()
+            .toList();
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.Service;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.Units;
 import java.io.Closeable;
@@ -166,8 +167,12 @@ public final class Node implements Closeable {
     var token = configuration.joinToken();
     if (token == null || configuration.masters().isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "%s has no certificate yet; give it 'master_address' and a 'join_token' from 'lumeo cluster token', or found a cluster with 'lumeo cluster init'"
-              .formatted(configuration.id()));
+          "%s has no certificate yet".formatted(configuration.id()),
+          RemedyAction.CREATE_JOIN_TOKEN
+              .of()
+              .withInstruction(
+                  "give it 'master_address' and a 'join_token' from '{command}', or found a cluster with '%s'"
+                      .formatted(RemedyAction.CREATE_CLUSTER.of().command())));
     }
     Enrollment.join(
         JoinToken.parse(token),

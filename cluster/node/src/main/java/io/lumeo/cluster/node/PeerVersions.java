@@ -3,8 +3,8 @@ package io.lumeo.cluster.node;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.network.TlsNetwork;
-import io.lumeo.cluster.protocol.Attention;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterProblems;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Service;
 import io.lumeo.cluster.protocol.Software;
+import io.lumeo.problem.Problem;
 import io.lumeo.storage.Records;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -103,7 +104,7 @@ final class PeerVersions {
 
   private ClusterStatus withVersions(ClusterStatus status) {
     var versions = new ArrayList<ClusterStatus.Version>();
-    var attention = new ArrayList<String>();
+    var problems = new ArrayList<Problem>();
     new TreeMap<>(byNode)
         .forEach((node, software) -> {
           versions.add(new ClusterStatus.Version(node, software));
@@ -111,11 +112,11 @@ final class PeerVersions {
               .protocol()
               .conflictWith(ProtocolVersion.CURRENT)
               .ifPresent(
-                  why -> attention.add(Attention.PROTOCOL_CONFLICT.line(node, software, why)));
+                  why -> problems.add(ClusterProblems.protocolConflict(node, software, why)));
         });
-    attention.addAll(status.attention());
+    problems.addAll(status.problems());
     return Records.with(
-        status, Map.of("versions", List.copyOf(versions), "attention", List.copyOf(attention)));
+        status, Map.of("versions", List.copyOf(versions), "problems", List.copyOf(problems)));
   }
 
   /// Never fails: that a node is away is told elsewhere.

@@ -10,6 +10,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.Network;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.RetryWindow;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -96,8 +97,9 @@ record RaftStart(
   private void leaveGroup() throws IOException {
     LOG.log(
         Level.INFO,
-        "{0} has no usable Raft state, and waits for a leader to admit it; if most masters have lost theirs, see: lumeo cluster export-master --help",
-        configuration.id());
+        "{0} has no usable Raft state, and waits for a leader to admit it; if most masters have lost theirs, see: {1}",
+        configuration.id(),
+        RemedyAction.EXPLAIN_MASTER_EXPORT.of().command());
     var masters = new MasterClient(loop, network, others());
     var removal = new AdminRequest.RemoveMaster(configuration.id());
     var retries = new RetryWindow(PATIENCE, Duration.ofMillis(500));
@@ -117,7 +119,10 @@ record RaftStart(
 
   private StorageException cannotMend(StorageException damage, String why) {
     return new StorageException.Damaged(
-        "%s, and %s cannot get its state from other masters: %s; start it again when most of them run; if most have lost theirs, recover from a remaining one: lumeo cluster export-master --help"
-            .formatted(damage.getMessage(), configuration.id(), why));
+        "%s, and %s cannot get its state from other masters: %s; start it again when most of them run"
+            .formatted(damage.getMessage(), configuration.id(), why),
+        RemedyAction.EXPLAIN_MASTER_EXPORT
+            .of()
+            .withInstruction("if most have lost theirs, recover from a remaining one: {command}"));
   }
 }

@@ -1,14 +1,19 @@
 package io.lumeo.cluster.protocol;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.ProblemSource;
+import io.lumeo.problem.Remedy;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /// Why a request failed. The message says what happened, to what, why, and what to do.
-public final class ClusterException extends IOException {
+public final class ClusterException extends IOException implements ProblemSource {
   private static final long serialVersionUID = 1;
 
   /// What a program can act on.
@@ -41,17 +46,25 @@ public final class ClusterException extends IOException {
   }
 
   private final Code code;
+  private final transient Problem problem;
   private final @Nullable String leader;
 
-  public ClusterException(Code code, String message) {
-    this(code, message, null);
+  public ClusterException(Code code, String message, Remedy... remedies) {
+    this(code, message, null, List.of(remedies));
   }
 
   /// Creates one with a hint.
   ///
   /// @param leader with `NOT_LEADER`, the address of the master that is believed to lead
   public ClusterException(Code code, String message, @Nullable String leader) {
-    super(message);
+    this(code, message, leader, List.of());
+  }
+
+  /// Creates one from all fields of a failure reply.
+  public ClusterException(
+      Code code, String message, @Nullable String leader, List<Remedy> remedies) {
+    super(Remedy.appendTo(message, remedies));
+    this.problem = Problem.of(problemCode(code), "", message).withRemedies(remedies);
     this.code = code;
     this.leader = leader;
   }
@@ -77,8 +90,13 @@ public final class ClusterException extends IOException {
   }
 
   /// A future that has failed with such an exception.
-  public static <T> CompletableFuture<T> failure(Code code, String message) {
-    return CompletableFuture.failedFuture(new ClusterException(code, message));
+  public static <T> CompletableFuture<T> failure(Code code, String message, Remedy... remedies) {
+    return CompletableFuture.failedFuture(new ClusterException(code, message, remedies));
+  }
+
+  @Override
+  public Problem problem() {
+    return problem;
   }
 
   public Code code() {
@@ -93,5 +111,21 @@ public final class ClusterException extends IOException {
   @Override
   public synchronized Throwable fillInStackTrace() {
     return this;
+  }
+
+  private static ProblemCode problemCode(Code code) {
+    return switch (code) {
+      case UNREACHABLE, NOT_LEADER -> ProblemCode.FAILED;
+      case BUSY, LEASE_LOST -> ProblemCode.BUSY;
+      case STALE -> ProblemCode.MOVED;
+      case NOT_FOUND -> ProblemCode.NOT_FOUND;
+      case ALREADY_EXISTS -> ProblemCode.ALREADY_EXISTS;
+      case INVALID -> ProblemCode.INVALID_ARGUMENT;
+      case REFUSED -> ProblemCode.REFUSED;
+      case DENIED -> ProblemCode.DENIED;
+      case NO_SPACE -> ProblemCode.OUT_OF_SPACE;
+      case DAMAGED -> ProblemCode.DAMAGED;
+      case NO_SESSION, OUT_OF_ORDER, FAILED -> ProblemCode.COMMAND_FAILED;
+    };
   }
 }

@@ -1,14 +1,16 @@
 package io.lumeo.cluster.protocol;
 
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Severity;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /// The state of a cluster for people. Sizes are bytes, over all replicas.
 ///
 /// @param stale whether it comes from a master that could not confirm that it leads
-/// @param attention what needs an operator, the most urgent first, each with what to do; the lines
-///   are those of [Attention]
+/// @param problems the most urgent first; see [ClusterProblems]
 /// @param versions what the nodes ran when they last answered the leader; empty if it is stale
 /// @param vitals of the datanodes whose heartbeats reach the leader
 public record ClusterStatus(
@@ -21,13 +23,9 @@ public record ClusterStatus(
     List<Gateway> gateways,
     Space space,
     Healing healing,
-    List<String> attention,
+    List<Problem> problems,
     List<Version> versions,
     List<Vitals> vitals) {
-  private static final Pattern VOLUME_NAMES =
-      Pattern.compile(
-          "(?<=cannot be read, in ).*(?=: no current replica)"
-              + "|(?<=no gateway can serve ).*(?=; start a datanode)");
 
   /// Whether all data is fully replicated and no operator has to act. Every interface that shows
   /// the health of a cluster decides by this.
@@ -37,58 +35,49 @@ public record ClusterStatus(
         && actionRequired().isEmpty();
   }
 
-  /// The lines of [#attention] that make the cluster unhealthy: all but the [#notes].
-  public List<String> actionRequired() {
-    return attention.stream().filter(line -> !isNote(line)).toList();
+  /// The [#problems] that make the cluster unhealthy.
+  public List<Problem> actionRequired() {
+    return problems.stream().filter(problem -> !isNote(problem)).toList();
   }
 
-  /// The lines of [#attention] that only report on work that an operator has started.
-  public List<String> notes() {
-    return attention.stream().filter(this::isNote).toList();
+  /// The [#problems] that only report on work that an operator has started.
+  public List<Problem> notes() {
+    return problems.stream().filter(this::isNote).toList();
   }
 
-  private boolean isNote(String line) {
-    return Attention.read(line)
-        .map(Attention.Line::kind)
-        .filter(kind ->
-            kind == Attention.BACKUP_RUNNING
-                || kind == Attention.DECOMMISSIONED
-                || (kind == Attention.NOT_HEALED
-                    && healing.degraded() + healing.unavailable() + healing.damaged() == 0))
-        .isPresent();
+  private boolean isNote(Problem problem) {
+    return problem.severity() == Severity.INFO
+        || (problem.code() == ProblemCode.REPAIR_BLOCKED
+            && healing.degraded() + healing.unavailable() + healing.damaged() == 0);
   }
 
-  /// The [#attention] for those who have not said who they are: it names no volume.
-  public List<String> publicAttention() {
-    return attention.stream()
-        .map(line -> VOLUME_NAMES.matcher(line).replaceAll("some volumes or files"))
+  /// The [#problems] without the names of volumes, for unauthenticated clients.
+  public List<Problem> publicProblems() {
+    return problems.stream()
+        .map(problem ->
+            problem.arguments().containsKey("volumes")
+                ? problem.withArguments(Map.of("volumes", "some volumes or files"))
+                : problem)
         .toList();
   }
 
-  /// The line of [#attention] about a datanode that is silent, and not yet declared down.
-  public static String unheard(String datanode, String leader) {
-    return Attention.UNHEARD.line(datanode, leader);
-  }
-
-  /// The names of the datanodes that are [#unheard]. Having no [#vitals] does not tell: an older
-  /// datanode sends none, and a new leader has none yet.
+  /// The datanodes that send no heartbeats and are not yet declared down.
   public List<String> unheardDatanodes() {
-    return datanodes.stream()
-        .map(datanode -> datanode.status().node())
-        .filter(node -> attention.contains(unheard(node, masters.self())))
+    return problems.stream()
+        .filter(problem -> problem.code() == ProblemCode.HEARTBEATS_MISSING)
+        .map(Problem::subject)
         .toList();
   }
 
-  /// The line of [#attention] of that kind, or the first of several.
-  public Optional<String> line(Attention kind) {
-    return attention.stream()
-        .filter(text -> Attention.read(text).filter(line -> line.kind() == kind).isPresent())
-        .findFirst();
+  /// The first of the [#problems] with this code.
+  public Optional<Problem> problem(ProblemCode code) {
+    return problems.stream().filter(problem -> problem.code() == code).findFirst();
   }
 
   /// Why the leader serves nothing; empty if it serves.
-  public Optional<String> haltReason() {
-    return line(Attention.ROLLED_BACK).or(() -> line(Attention.HISTORY_UNCONFIRMED));
+  public Optional<Problem> haltReason() {
+    return problem(ProblemCode.ROLLBACK_DETECTED)
+        .or(() -> problem(ProblemCode.HISTORY_UNCONFIRMED));
   }
 
   /// Those of one datanode.

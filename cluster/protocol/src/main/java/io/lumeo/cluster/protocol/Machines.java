@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toSet;
 
+import io.lumeo.problem.Problem;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,24 +30,24 @@ public record Machines(Map<String, Set<String>> byZone) {
           "%d+%d needs %d machines, and the cluster has %d; until then the files stay replicated"
               .formatted(code.data(), code.parity(), fragments(code), count()));
     }
-    return zoneShortage(code);
+    return zoneShortage(code).map(Problem::message);
   }
 
-  /// The same as a line for [ClusterStatus#attention], if it is about zones. Who has only one does
-  /// not expect to outlive it, and is not told for ever.
-  public Optional<String> attention(Redundancy.Coding code) {
+  /// The same for [ClusterStatus#problems], if it is about zones. Who has only one does not expect
+  /// to outlive it, and is not told for ever.
+  public Optional<Problem> problem(Redundancy.Coding code) {
     return byZone.size() < 2 || count() < fragments(code) ? Optional.empty() : zoneShortage(code);
   }
 
   /// A zone may be lost if it has no more fragments than there is parity.
-  private Optional<String> zoneShortage(Redundancy.Coding code) {
+  private Optional<Problem> zoneShortage(Redundancy.Coding code) {
     int safe = byZone.values().stream().mapToInt(it -> Math.min(it.size(), code.parity())).sum();
     if (safe >= fragments(code)) {
       return Optional.empty();
     }
     return Optional.of(
-        Attention.ZONES_TOO_FEW.line(
-            code.data(), code.parity(), code.parity(), fragments(code), fragments(code) - safe));
+        ClusterProblems.fragmentsShareZone(
+            code.data(), code.parity(), fragments(code), fragments(code) - safe));
   }
 
   private long count() {

@@ -16,6 +16,7 @@ import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.Mistake;
 import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.Secrets;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.Database;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class Agent implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Agent.class.getName());
 
-  /// The object name of audit log troubles.
+  /// The object name of audit log problems.
   private static final String RECORD = "record";
 
   /// How long running rounds get to finish when the agent stops.
@@ -137,7 +138,7 @@ public final class Agent implements AutoCloseable {
             recorder,
             new ChangeService(parts.time()).recordedIn(recorder),
             RunHistory.open(database),
-            Troubles.open(database),
+            ProblemStore.open(database),
             known.secrets(),
             parts.time(),
             () -> source.current().orElse(first));
@@ -309,7 +310,7 @@ public final class Agent implements AutoCloseable {
       return stopRequested.get() || stopping.get();
     }
 
-    /// @param record the object name of its audit log trouble; it must not clear another loop's
+    /// @param record the object name of its audit log problem; it must not clear another loop's
     WorkLoop add(String name, String record, Duration heartbeatTimeout, WorkLoop.Round round) {
       var listener =
           new WorkLoop.Listener() {
@@ -320,7 +321,7 @@ public final class Agent implements AutoCloseable {
 
             @Override
             public void succeeded() {
-              state.troubles().clear(name, Trouble.Kind.RECORD_FAILED, record);
+              state.problems().clear(name, ProblemCode.RECORD_BROKEN, record);
             }
           };
       loops.add(new WorkLoop(parts.time(), round, this::isStopping, listener, heartbeatTimeout));
@@ -449,10 +450,10 @@ public final class Agent implements AutoCloseable {
     if (problem instanceof IOException) {
       try {
         state
-            .troubles()
+            .problems()
             .report(
                 name,
-                Trouble.Kind.RECORD_FAILED,
+                ProblemCode.RECORD_BROKEN,
                 record,
                 String.valueOf(problem.getMessage()),
                 parts.time().instant());

@@ -17,7 +17,7 @@ public record AgentState(
     ChangeRecorder recorder,
     ChangeService changes,
     RunHistory runs,
-    Troubles troubles,
+    ProblemStore problems,
     Secrets secrets,
     TimeSource time,
     Supplier<Configuration> configuration) {
@@ -29,6 +29,6 @@ public record AgentState(
     var named = recorder.askedBy(person);
     var service = changes.recordedIn(named).dryRun(isDry);
     return new AgentState(
-        database, audit, named, service, runs, troubles, secrets, time, configuration);
+        database, audit, named, service, runs, problems, secrets, time, configuration);
   }
 }

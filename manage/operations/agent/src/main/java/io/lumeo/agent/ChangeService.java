@@ -8,6 +8,7 @@ import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.Purpose;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
@@ -36,8 +37,6 @@ import org.jspecify.annotations.Nullable;
 public final class ChangeService {
   /// How often a change is planned when the pool changes concurrently.
   private static final int ATTEMPTS = 3;
-
-  private static final String WARNING = "warning: ";
 
   private final TimeSource time;
   private final List<Listener> listeners;
@@ -335,20 +334,12 @@ public final class ChangeService {
   }
 
   private static Plan warned(Plan plan, String reason) {
-    return new Plan(
-        plan.id(),
-        plan.system(),
-        plan.change(),
-        plan.pool(),
-        plan.sequence(),
-        plan.preconditions(),
-        plan.steps(),
-        plan.expected(),
-        Stream.concat(plan.notes().stream(), Stream.of(WARNING + reason)).toList());
+    return Records.with(
+        plan, "warnings", Stream.concat(plan.warnings().stream(), Stream.of(reason)).toList());
   }
 
   private static Stream<String> warnings(Plan plan) {
-    return plan.notes().stream().filter(note -> note.startsWith(WARNING));
+    return plan.warnings().stream().map(warning -> "warning: " + warning);
   }
 
   private static Outcome unchanged(Plan plan, List<String> effects) {

@@ -47,7 +47,8 @@ final class InstalledSystem extends ForwardingSystem {
   @Override
   public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
     var diagnosis = system.diagnose(advisors);
-    return new CheckResult(seen(diagnosis.inventory()), diagnosis.symptoms());
+    return new CheckResult(
+        seen(diagnosis.inventory()), diagnosis.problems(), diagnosis.exemptions());
   }
 
   private Inventory seen(Inventory all) {
@@ -62,7 +63,8 @@ final class InstalledSystem extends ForwardingSystem {
             .map(volume -> volume.withTags(OwnTags.seenBy(installation.id(), volume.tags())))
             .toList(),
         all.devices(),
-        all.warnings());
+        all.warnings(),
+        all.isStale());
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.lumeo.agent;
 
 import io.lumeo.audit.AuditResult;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
@@ -37,7 +38,7 @@ public final class PlanRecovery {
     this.recorder = state.recorder();
   }
 
-  /// Recovers what it can. The rest is reported as a trouble and retried next time.
+  /// Recovers what it can. The rest is reported as a problem and retried next time.
   ///
   /// @return whether nothing is left
   /// @throws StorageFailure if the host cannot be looked at
@@ -86,7 +87,7 @@ public final class PlanRecovery {
         left.add(half.plan().id());
       }
     }
-    state.troubles().forgetGone(host.name(), Set.of(Trouble.Kind.PLAN_UNFINISHED), left);
+    state.problems().forgetGone(host.name(), Set.of(ProblemCode.PLAN_UNFINISHED), left);
     if (!left.isEmpty()) {
       return Settled.IN_PART;
     }
@@ -111,7 +112,7 @@ public final class PlanRecovery {
         .toList();
   }
 
-  /// Returns whether the plan has ended; otherwise it is a trouble.
+  /// Returns whether the plan has ended; otherwise it is a problem.
   private boolean finish(UnfinishedPlan half) throws IOException {
     var plan = half.plan();
     var system = host.system();
@@ -133,8 +134,8 @@ public final class PlanRecovery {
               .formatted(plan.id(), half.begunAt(), steps, words);
       recorder.note(intent, reason, execution);
       state
-          .troubles()
-          .report(host.name(), Trouble.Kind.PLAN_UNFINISHED, plan.id(), reason, half.begunAt());
+          .problems()
+          .report(host.name(), ProblemCode.PLAN_UNFINISHED, plan.id(), reason, half.begunAt());
     }
     return isDone;
   }

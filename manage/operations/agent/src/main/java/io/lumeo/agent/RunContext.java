@@ -4,6 +4,7 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.policies.RunPlanner;
 import io.lumeo.policies.Timetable;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageSystem;
@@ -20,7 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The context of the runs on one host: through it they change the host, record what they do, and
-/// report troubles. Safe for use by several threads.
+/// report problems. Safe for use by several threads.
 ///
 /// @param clockMoved how far the wall clock has jumped lately
 /// @param inspected the uuids of the snapshots under verification, which nobody may delete
@@ -83,18 +84,18 @@ public record RunContext(
     return state.changes().refuse(intent, reason);
   }
 
-  /// Opens or updates a trouble; a null reason resolves it.
-  public void trouble(Trouble.Kind kind, String object, @Nullable String reason) {
+  /// Opens or updates a problem; a null reason resolves it.
+  public void report(ProblemCode code, String object, @Nullable String reason) {
     if (reason == null) {
-      resolve(kind, object);
+      resolve(code, object);
     } else {
-      state.troubles().report(name(), kind, object, reason, now());
+      state.problems().report(name(), code, object, reason, now());
     }
   }
 
-  /// Resolves a trouble, if it is open.
-  public void resolve(Trouble.Kind kind, String object) {
-    state.troubles().clear(name(), kind, object);
+  /// Resolves a problem, if it is open.
+  public void resolve(ProblemCode code, String object) {
+    state.problems().clear(name(), code, object);
   }
 
   /// The schedule's answer for one task.

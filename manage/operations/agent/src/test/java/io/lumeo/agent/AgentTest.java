@@ -11,6 +11,8 @@ import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.policies.GrowthTarget;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.state.StateLocation;
@@ -419,8 +421,8 @@ class AgentTest {
     start();
     await()
         .until(() ->
-            agent.state().troubles().all().stream()
-                .anyMatch(trouble -> trouble.kind() == Trouble.Kind.RECORD_FAILED));
+            agent.state().problems().all().stream()
+                .anyMatch(problem -> problem.code() == ProblemCode.RECORD_BROKEN));
     watching.failing = false;
     var before = watching.performed.size();
     await()
@@ -428,7 +430,7 @@ class AgentTest {
           time.pass(Duration.ofMinutes(1));
           return watching.performed.size() > before;
         });
-    await().until(() -> agent.state().troubles().all().isEmpty());
+    await().until(() -> agent.state().problems().all().isEmpty());
   }
 
   @Test
@@ -549,8 +551,8 @@ class AgentTest {
   }
 
   private boolean cannotRecord() {
-    return agent.state().troubles().of("one").stream()
-        .anyMatch(trouble -> trouble.kind() == Trouble.Kind.RECORD_FAILED);
+    return agent.state().problems().of("one").stream()
+        .anyMatch(problem -> problem.code() == ProblemCode.RECORD_BROKEN);
   }
 
   @Test
@@ -608,9 +610,9 @@ class AgentTest {
   void theStateCanBeReadBesideIt() throws Exception {
     start();
     await().until(() -> watching.hasSeen("one"));
-    var views = new ArrayList<Trouble>();
+    var views = new ArrayList<Problem>();
     try (var database = Database.openToRead(place())) {
-      views.addAll(Troubles.view(database).of("one"));
+      views.addAll(ProblemStore.view(database).of("one"));
       assertThat(RunHistory.view(database).underWay("one")).isEmpty();
     }
     assertThat(views).isEmpty();

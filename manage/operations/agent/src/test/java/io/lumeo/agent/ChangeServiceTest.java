@@ -8,6 +8,7 @@ import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.commands.Command;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
@@ -404,7 +405,7 @@ class ChangeServiceTest {
     var grown = system.inventory().volume(data).orElseThrow();
     assertThat(grown.fileSystem().usage().sizeBytes()).isEqualTo(grown.sizeBytes());
     assertThat(settle()).isTrue();
-    assertThat(place.troubles().of("host")).isEmpty();
+    assertThat(place.problems().of("host")).isEmpty();
   }
 
   @Test
@@ -414,15 +415,15 @@ class ChangeServiceTest {
 
     var unwilling = failingTo("finish", system);
     assertThat(recovery(unwilling).settle()).isFalse();
-    assertThat(place.troubles().of("host"))
+    assertThat(place.problems().of("host"))
         .singleElement()
-        .satisfies(trouble -> {
-          assertThat(trouble.kind()).isEqualTo(Trouble.Kind.PLAN_UNFINISHED);
-          assertThat(trouble.reason()).contains("take the thin snapshot one");
+        .satisfies(problem -> {
+          assertThat(problem.code()).isEqualTo(ProblemCode.PLAN_UNFINISHED);
+          assertThat(problem.detail()).contains("take the thin snapshot one");
         });
 
     assertThat(settle()).isTrue();
-    assertThat(place.troubles().of("host")).isEmpty();
+    assertThat(place.problems().of("host")).isEmpty();
     assertThat(place.isIntact()).isTrue();
   }
 

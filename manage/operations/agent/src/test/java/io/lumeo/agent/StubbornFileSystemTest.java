@@ -3,6 +3,8 @@ package io.lumeo.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,15 +55,15 @@ class StubbornFileSystemTest {
   void itIsGivenOneStepOfItsGroupAndNoMore() throws Exception {
     someHours();
     assertThat(host.named("data").extents()).isEqualTo(60);
-    assertThat(place.troubles().of("host"))
-        .extracting(Trouble::kind)
-        .contains(Trouble.Kind.EXTENSION_FAILED);
+    assertThat(place.problems().of("host"))
+        .extracting(Problem::code)
+        .contains(ProblemCode.EXTENSION_FAILED);
 
     host.named("data").damaged(false);
     agent.round();
     assertThat(host.isHalfGrown()).isFalse();
     someHours();
     assertThat(host.named("data").extents()).as("it grows again").isGreaterThan(70);
-    assertThat(place.troubles().of("host")).isEmpty();
+    assertThat(place.problems().of("host")).isEmpty();
   }
 }

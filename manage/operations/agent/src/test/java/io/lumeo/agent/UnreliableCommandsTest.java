@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -157,11 +158,11 @@ class UnreliableCommandsTest {
   void whateverBefallsACommandNothingIsForgotten(Random random) throws Exception {
     try (var story = new Story(random)) {
       story.round();
-      var troubles = List.of(SimulatedHost.Trouble.values());
+      var problems = List.of(SimulatedHost.Trouble.values());
       for (var run = 0; run < RUNS; run++) {
         story.place.time.pass(Duration.ofMinutes(30 + random.nextInt(40)));
         story.host.fill("pool", random.nextBoolean() ? "85.00" : "40.00");
-        story.host.inject(troubles.get(random.nextInt(troubles.size())), random.nextInt(40));
+        story.host.inject(problems.get(random.nextInt(problems.size())), random.nextInt(40));
         story.round();
         checkHalfGrown(story);
       }
@@ -190,7 +191,7 @@ class UnreliableCommandsTest {
     if (story.host.isHalfGrown()) {
       assertThat(
               !story.place.recorder().open("host").isEmpty()
-                  || !story.place.troubles().of("host").isEmpty())
+                  || !story.place.problems().of("host").isEmpty())
           .isTrue();
     }
   }
@@ -204,8 +205,8 @@ class UnreliableCommandsTest {
         .allMatch(hash -> hash.startsWith("process-"))
         .hasSizeLessThanOrEqualTo(story.kills);
     assertThat(story.place.recorder().open("host")).isEmpty();
-    assertThat(story.place.troubles().of("host"))
-        .noneMatch(trouble -> trouble.kind() == Trouble.Kind.PLAN_UNFINISHED);
+    assertThat(story.place.problems().of("host"))
+        .noneMatch(problem -> problem.code() == ProblemCode.PLAN_UNFINISHED);
     assertThat(story.place.isIntact()).isTrue();
   }
 

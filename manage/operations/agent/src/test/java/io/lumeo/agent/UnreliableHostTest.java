@@ -8,6 +8,7 @@ import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.policies.RunKey;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.StorageFailure;
@@ -186,8 +187,8 @@ class UnreliableHostTest {
     assertThat(story.place.recorder().open("host")).isEmpty();
     assertThat(story.system.unfinished()).isEmpty();
     assertThat(story.place.runs().underWay("host")).isEmpty();
-    assertThat(story.place.troubles().of("host"))
-        .noneMatch(trouble -> trouble.kind() == Trouble.Kind.PLAN_UNFINISHED);
+    assertThat(story.place.problems().of("host"))
+        .noneMatch(problem -> problem.code() == ProblemCode.PLAN_UNFINISHED);
     var raw = find(story, "raw");
     assertThat(Objects.requireNonNull(raw.fileSystem()).usage().sizeBytes())
         .isEqualTo(raw.sizeBytes());
@@ -208,7 +209,7 @@ class UnreliableHostTest {
         Objects.requireNonNull(Objects.requireNonNull(raw.fileSystem()).usage()).sizeBytes()
             < raw.sizeBytes();
     if (isHalf) {
-      assertThat(story.isInDoubt || !story.place.troubles().of("host").isEmpty()).isTrue();
+      assertThat(story.isInDoubt || !story.place.problems().of("host").isEmpty()).isTrue();
     }
   }
 

@@ -59,7 +59,7 @@ public final class Workplace implements AutoCloseable {
             recorder,
             new ChangeService(time).recordedIn(recorder),
             RunHistory.open(database),
-            Troubles.open(database),
+            ProblemStore.open(database),
             new Secrets(_ -> Optional.empty()),
             time,
             () -> configuration);
@@ -127,7 +127,7 @@ public final class Workplace implements AutoCloseable {
         recorder(),
         changes().dryRun(isDry),
         runs(),
-        troubles(),
+        problems(),
         state.secrets(),
         time,
         () -> configuration);
@@ -137,8 +137,8 @@ public final class Workplace implements AutoCloseable {
     return state.runs();
   }
 
-  public Troubles troubles() {
-    return state.troubles();
+  public ProblemStore problems() {
+    return state.problems();
   }
 
   /// The process ends and another begins.

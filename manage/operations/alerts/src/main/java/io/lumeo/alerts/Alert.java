@@ -1,43 +1,41 @@
 package io.lumeo.alerts;
 
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.Sha256;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// An alert: a rule, the labels of its subject, and the state kept between two evaluations.
+/// A [Problem] with the state that is kept between two evaluations.
 ///
-/// @param subject the uuid of the pool or volume that it is about; empty for anything else
+/// @param rule the name by which routes and silences match it
+/// @param problem as it was last seen; its arguments are the alert's labels
 /// @param term what its driver calls the pool that it is about, or empty: `thin pool`
 /// @param value as it was last seen
-/// @param because why it was so then, or empty
 /// @param level the index of the rule's step that is believed, -1 when none is
 /// @param risingSince since when the value asks for a graver step, or null
 /// @param fallingSince since when it asks for a milder one, or null
 /// @param changedAt when `level` last changed
 /// @param firings when it began to fire, of late; many of them are flapping
 /// @param announced what people were last told and have not been told is over, or null
-/// @param advice what would mend it, as planned when it was last seen
 public record Alert(
     String rule,
-    SortedMap<String, String> labels,
-    String subject,
+    Problem problem,
     String term,
     double value,
-    String because,
     int level,
     @Nullable Instant risingSince,
     @Nullable Instant fallingSince,
     Instant changedAt,
     List<Instant> firings,
-    @Nullable Announcement announced,
-    List<Advice> advice) {
+    @Nullable Announcement announced) {
 
   /// What people were told.
   ///
@@ -55,14 +53,42 @@ public record Alert(
   }
 
   public Alert {
-    labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+
     firings = List.copyOf(firings);
-    advice = List.copyOf(advice);
   }
 
   static Alert unseen(String rule, SortedMap<String, String> labels, Instant now) {
+    var code =
+        ProblemCode.alerts().stream()
+            .filter(it -> it.ruleName().equals(rule))
+            .findFirst()
+            .orElseThrow();
     return new Alert(
-        rule, labels, "", "", Double.NaN, "", -1, null, null, now, List.of(), null, List.of());
+        rule,
+        Problem.of(code, "", "").withArguments(labels),
+        "",
+        Double.NaN,
+        -1,
+        null,
+        null,
+        now,
+        List.of(),
+        null);
+  }
+
+  /// The labels that identify it among the alerts of its rule.
+  public SortedMap<String, String> labels() {
+    return problem.arguments();
+  }
+
+  /// The UUID of its pool or volume; empty for any other subject.
+  public String subject() {
+    return problem.subjectId();
+  }
+
+  /// The remedies that were planned when it was last seen.
+  public List<Remedy> remedies() {
+    return problem.remedies();
   }
 
   public Phase phase() {
@@ -74,19 +100,19 @@ public record Alert(
 
   /// The name of the system that it is about; empty when it is about none.
   public String system() {
-    return labels.getOrDefault("host", "");
+    return labels().getOrDefault("host", "");
   }
 
   /// The subject's display name: `vg0/data` for a volume or pool in a group, else its own name;
   /// empty without a subject.
   public String object() {
-    var named = labels.get("object");
+    var named = labels().get("object");
     if (named != null) {
       return named;
     }
-    var group = labels.getOrDefault("vg", "");
-    var pool = labels.getOrDefault("pool", "");
-    var volume = labels.getOrDefault("lv", "");
+    var group = labels().getOrDefault("vg", "");
+    var pool = labels().getOrDefault("pool", "");
+    var volume = labels().getOrDefault("lv", "");
     var place = group.isEmpty() && !volume.isEmpty() ? pool : group;
     var own = volume.isEmpty() ? pool : volume;
     if (place.isEmpty() || own.isEmpty()) {
@@ -97,7 +123,7 @@ public record Alert(
 
   /// The same for the same rule and labels, for ever: 16 hexadecimal digits.
   public String fingerprint() {
-    return fingerprint(rule, labels);
+    return fingerprint(rule, labels());
   }
 
   static String fingerprint(String rule, Map<String, String> labels) {
@@ -111,22 +137,19 @@ public record Alert(
   Alert seen(Observation reading) {
     return new Alert(
         rule,
-        labels,
-        reading.subject(),
+        problem.withSubject(object(), reading.subject()).withDetail(reading.because()),
         term,
         reading.value(),
-        reading.because(),
         level,
         risingSince,
         fallingSince,
         changedAt,
         firings,
-        announced,
-        advice);
+        announced);
   }
 
-  Alert advised(String newTerm, List<Advice> newAdvice) {
-    return Records.with(Records.with(this, "term", newTerm), "advice", newAdvice);
+  Alert advised(String newTerm, List<Remedy> remedies) {
+    return Records.with(this, Map.of("term", newTerm, "problem", problem.withRemedies(remedies)));
   }
 
   Alert told(@Nullable Announcement what) {
@@ -150,8 +173,6 @@ public record Alert(
       Instant changed,
       List<Instant> recent,
       @Nullable Announcement what) {
-    return new Alert(
-        rule, labels, subject, term, value, because, step, rising, falling, changed, recent, what,
-        advice);
+    return new Alert(rule, problem, term, value, step, rising, falling, changed, recent, what);
   }
 }

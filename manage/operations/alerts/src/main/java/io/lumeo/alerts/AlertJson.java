@@ -38,6 +38,7 @@ final class AlertJson {
     json.put("notice", notice.kind().name());
     json.put("severity", notice.severity());
     json.put("rule", alert.rule());
+    json.put("code", alert.problem().code());
     json.put("labels", alert.labels());
     json.put("value", Double.isFinite(alert.value()) ? alert.value() : null);
     json.put("level", alert.level());

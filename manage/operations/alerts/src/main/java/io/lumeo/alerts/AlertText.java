@@ -3,11 +3,14 @@ package io.lumeo.alerts;
 import static io.lumeo.storage.Words.quoted;
 import static java.time.temporal.ChronoUnit.MINUTES;
 
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.MessageCatalog;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.HostShell;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
-import java.util.regex.Pattern;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -19,9 +22,6 @@ import java.util.stream.Stream;
 /// @param next what to do: the planned change first, then what its rule says
 public record AlertText(String title, String meaning, List<String> next) {
 
-  private static final Pattern TO_COME = Pattern.compile(" (is|may be) full in \\{value}.*");
-  private static final String STOPPED = " was filling, and has stopped";
-
   public AlertText {
     title = Words.oneLine(title);
     meaning = Words.oneLine(meaning);
@@ -29,13 +29,47 @@ public record AlertText(String title, String meaning, List<String> next) {
   }
 
   /// @param shell of the alert's host
-  /// @param now what a time to come is counted from
+  /// @param now the start of a forecast
   static AlertText of(Rule rule, Alert alert, HostShell shell, Instant now) {
+    var problem = displayed(rule, alert, shell);
     return new AlertText(
-        Words.fill(title(rule, alert), name -> place(rule, alert, name)),
-        rule.meaning() + date(rule, alert, now) + because(alert),
-        Stream.concat(alert.advice().stream().map(Advice::line), steps(rule, alert, shell))
-            .toList());
+        MessageCatalog.title(rule.code(), problem.arguments()),
+        rule.meaning() + date(rule, alert, now) + why(problem),
+        problem.remedies().stream().map(Remedy::line).toList());
+  }
+
+  /// The alert's problem with all arguments of its title, and with the rule's steps after its own
+  /// remedies.
+  static Problem displayed(Rule rule, Alert alert, HostShell shell) {
+    var arguments = new HashMap<String, String>();
+    arguments.put("term", alert.term().isEmpty() ? "pool" : alert.term());
+    arguments.put("group", alert.term().isEmpty() ? "volume group" : alert.term());
+    arguments.put("pool", fill("{vg}/{pool}", alert, UnaryOperator.identity()));
+    arguments.put("volume", fill("{vg}/{lv}", alert, UnaryOperator.identity()));
+    if (!hasStopped(rule, alert)) {
+      // No forecast is exact to the millisecond.
+      arguments.put(
+          "value",
+          rule.quantity().text(isOnTimeLeft(rule) ? Math.max(1, alert.value()) : alert.value()));
+    }
+    arguments.keySet().retainAll(MessageCatalog.parameters(rule.code()));
+    var steps =
+        rule.next().stream()
+            .map(step ->
+                step.mapArguments(template ->
+                    step.action().isBuiltIn()
+                        ? fill(template, alert, UnaryOperator.identity())
+                        : shell.line(fill(template, alert, label -> quoted(label)))));
+    return alert
+        .problem()
+        .withArguments(arguments)
+        .withRemedies(Stream.concat(alert.remedies().stream(), steps).toList());
+  }
+
+  private static String fill(String template, Alert alert, UnaryOperator<String> escape) {
+    return Words.fill(
+        withoutMissingGroup(template, alert),
+        name -> escape.apply(alert.labels().getOrDefault(name, "")));
   }
 
   /// Leaves the group out of `{vg}/{pool}` if the pool has none.
@@ -45,28 +79,10 @@ public record AlertText(String title, String meaning, List<String> next) {
         : template;
   }
 
-  private static String title(Rule rule, Alert alert) {
-    var title = withoutMissingGroup(rule.title(), alert);
-    if ("pool".equals(alert.labels().get("pool"))) { // not "pool pool"
-      title = title.replace("{Term} {pool}", "The {term}").replace("{term} {pool}", "the {term}");
-    }
-    title = Words.withTerm(title, alert.term());
-    return hasStopped(rule, alert) ? TO_COME.matcher(title).replaceFirst(STOPPED) : title;
-  }
-
   /// It has stopped filling; its alert stays for a while to avoid flapping.
   private static boolean hasStopped(Rule rule, Alert alert) {
-    return rule.quantity() == Quantity.SECONDS
+    return isOnTimeLeft(rule)
         && (!Double.isFinite(alert.value()) || rule.isBurstOver(alert.labels(), alert.value()));
-  }
-
-  private static Stream<String> steps(Rule rule, Alert alert, HostShell shell) {
-    return rule.next().stream()
-        .map(step -> withoutMissingGroup(step, alert))
-        .map(step -> Words.fill(step, name -> quoted(alert.labels().getOrDefault(name, ""))))
-        .map(Advice::ofLine)
-        .map(step -> step.kind() == Advice.Kind.LOOK ? Advice.look(shell.line(step.text())) : step)
-        .map(Advice::line);
   }
 
   /// The predicted date, for a rule on the time left: a message may be read much later.
@@ -81,8 +97,9 @@ public record AlertText(String title, String meaning, List<String> next) {
     return rule.quantity() == Quantity.SECONDS && rule.direction() == Rule.Direction.BELOW;
   }
 
-  private static String because(Alert alert) {
-    var why = alert.because();
+  /// The detail as a sentence that follows the meaning; empty if there is no detail.
+  public static String why(Problem problem) {
+    var why = problem.detail();
     return why.isEmpty() ? "" : " Why: " + why + (why.endsWith(".") ? "" : ".");
   }
 
@@ -96,12 +113,5 @@ public record AlertText(String title, String meaning, List<String> next) {
         "%s (%s)".formatted(alert.rule(), labels),
         "The rule was taken out of the configuration.",
         List.of());
-  }
-
-  /// Milliseconds are for latencies: no prediction is that exact.
-  private static String place(Rule rule, Alert alert, String name) {
-    return name.equals("value")
-        ? rule.quantity().text(isOnTimeLeft(rule) ? Math.max(1, alert.value()) : alert.value())
-        : alert.labels().getOrDefault(name, "?");
   }
 }

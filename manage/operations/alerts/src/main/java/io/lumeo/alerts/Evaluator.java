@@ -1,9 +1,10 @@
 package io.lumeo.alerts;
 
 import io.lumeo.alerts.Alert.Announcement;
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.Advisor;
-import io.lumeo.storage.Trouble;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -126,7 +127,9 @@ public final class Evaluator {
     var notice = notice(Notice.Kind.STILL_FIRING, alert, severity);
     return new KnownAlert(
         alert,
-        severity,
+        AlertText.displayed(
+                Objects.requireNonNull(rules.get(alert.rule())), alert, settings.shellOf(alert))
+            .withSeverity(severity),
         current.map(Status::of).orElse(Status.OK),
         notice.text(),
         alert.phase() == Alert.Phase.FIRING ? notice.begunAt() : alert.changedAt(),
@@ -141,7 +144,7 @@ public final class Evaluator {
         switch (alert.phase()) {
           case RESOLVED -> false;
           // Every agent starts without measurements.
-          case PENDING -> rule.trouble() != Trouble.METRIC_ABSENT;
+          case PENDING -> rule.code() != ProblemCode.METRIC_ABSENT;
           // An alert that falls although its value has not is no longer observed at all.
           case FIRING -> alert.fallingSince() == null || reached < alert.level();
         };
@@ -178,13 +181,13 @@ public final class Evaluator {
   }
 
   /// An alert outlasts its fix for a while, and the fix must not be applied twice.
-  private static List<Advice> advice(Alert alert, @Nullable Seen seen, Remedies remedies) {
+  private static List<Remedy> advice(Alert alert, @Nullable Seen seen, Remedies remedies) {
     if (seen == null || seen.rule().reached(alert.labels(), alert.value(), alert.level()) < 0) {
       return List.of();
     }
     return seen.rule().isChecked()
-        ? seen.reading().advice()
-        : remedies.of(seen.rule().trouble(), alert);
+        ? seen.reading().remedies()
+        : remedies.of(seen.rule().code(), alert);
   }
 
   /// What each rule sees. Of several values for one thing, the worst counts.

@@ -1,9 +1,11 @@
 package io.lumeo.alerts;
 
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Severity;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// A notification about one alert.
@@ -34,9 +36,8 @@ public record Notice(
   /// @param rule what routes and silences know it by
   /// @param labels of what it has happened to
   public static Notice info(String rule, Map<String, String> labels, AlertText text, Instant at) {
-    var sorted = new TreeMap<>(labels);
-    var alert =
-        new Alert(rule, sorted, "", "", 1, "", 0, null, null, at, List.of(at), null, List.of());
+    var problem = Problem.of(ProblemCode.EVENT, "", "").withArguments(labels);
+    var alert = new Alert(rule, problem, "", 1, 0, null, null, at, List.of(at), null);
     return new Notice(Kind.FIRING, alert, Severity.INFO, text, at, null);
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.alerts;
 
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.Remedy;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -14,14 +14,14 @@ import java.util.TreeMap;
 /// @param because why it is so, in a sentence with neither capital nor full stop, for the people
 ///   who are told of it; empty when nobody knows
 /// @param subject the uuid of the pool or volume that it was seen of; empty for anything else
-/// @param advice what a check recommends for it
+/// @param remedies what a check recommends for it
 public record Observation(
     String metric,
     SortedMap<String, String> labels,
     double value,
     String because,
     String subject,
-    List<Advice> advice) {
+    List<Remedy> remedies) {
 
   public Observation {
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
@@ -35,16 +35,16 @@ public record Observation(
 
   /// The same, with the reason for it.
   public Observation because(String reason) {
-    return new Observation(metric, labels, value, reason, subject, advice);
+    return new Observation(metric, labels, value, reason, subject, remedies);
   }
 
   /// The same, of the pool or volume with this uuid.
   public Observation about(String uuid) {
-    return new Observation(metric, labels, value, because, uuid, advice);
+    return new Observation(metric, labels, value, because, uuid, remedies);
   }
 
   Observation withValue(double other) {
-    return new Observation(metric, labels, other, because, subject, advice);
+    return new Observation(metric, labels, other, because, subject, remedies);
   }
 
   /// Whether it carries all of these labels with these values.

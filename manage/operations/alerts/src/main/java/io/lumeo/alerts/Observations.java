@@ -1,11 +1,13 @@
 package io.lumeo.alerts;
 
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Severity;
+import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Symptom;
-import io.lumeo.storage.Trouble;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
@@ -57,39 +59,55 @@ public final class Observations {
   }
 
   /// What checks have found in an inventory.
-  public static List<Observation> ofSymptoms(Inventory inventory, List<Symptom> symptoms) {
+  public static List<Observation> ofChecks(CheckResult checks) {
+    var inventory = checks.inventory();
 
     var merged = new LinkedHashMap<List<?>, Observation>();
-    for (var symptom : symptoms) {
-      var one = observation(inventory, symptom);
+    for (var problem : checks.problems()) {
+      var one = observation(inventory, problem);
       merged.merge(List.of(one.metric(), one.labels(), one.subject()), one, Observations::both);
     }
-    return List.copyOf(merged.values());
+    var exemptions =
+        checks.exemptions().stream()
+            .map(it ->
+                Observation.of(
+                        RULED_OUT,
+                        Map.of("host", inventory.system(), "rule", it.code().ruleName()),
+                        1)
+                    .about(it.subjectId()));
+    return Stream.concat(merged.values().stream(), exemptions).toList();
   }
 
-  /// A symptom sets the flag that its rule looks at.
-  private static Observation observation(Inventory inventory, Symptom symptom) {
-    var rule = Rules.of(symptom.trouble());
-    if (symptom.degree() == Symptom.Degree.RULED_OUT) {
-      return Observation.of(RULED_OUT, Map.of("host", inventory.system(), "rule", rule.name()), 1)
-          .about(symptom.subject());
-    }
+  /// A problem sets the flag that its rule looks at.
+  private static Observation observation(Inventory inventory, Problem problem) {
+    var rule = Rules.of(problem.code());
+
     if (rule.quantity() != Quantity.FLAG || !(rule.measure() instanceof Measure.Gauge flag)) {
       throw new IllegalArgumentException(
           "%s is measured; no check finds it".formatted(rule.name()));
     }
     var labels = new TreeMap<>(flag.only());
     if (rule.isChecked()) {
-      labels.putAll(Map.of("host", inventory.system(), "object", symptom.object()));
+      labels.putAll(Map.of("host", inventory.system(), "object", problem.subject()));
     } else {
-      inventory.pool(symptom.subject()).ifPresent(pool -> labels.putAll(labels(inventory, pool)));
+      inventory.pool(problem.subjectId()).ifPresent(pool -> labels.putAll(labels(inventory, pool)));
       inventory
-          .volume(symptom.subject())
+          .volume(problem.subjectId())
           .ifPresent(volume -> labels.putAll(labels(inventory, volume)));
     }
-    var value = rule.isChecked() && symptom.degree() == Symptom.Degree.FULL ? 2 : 1;
+    var value =
+        rule.isChecked()
+                && (problem.severity() != Severity.INFO
+                    || problem.code().severity() == Severity.INFO)
+            ? 2
+            : 1;
     return new Observation(
-        flag.metric().id(), labels, value, symptom.detail(), symptom.subject(), symptom.advice());
+        flag.metric().id(),
+        labels,
+        value,
+        problem.detail(),
+        problem.subjectId(),
+        problem.remedies());
   }
 
   private static Observation both(Observation one, Observation other) {
@@ -101,7 +119,7 @@ public final class Observations {
             ? one.because()
             : one.because() + "; " + other.because(),
         one.subject(),
-        Stream.concat(one.advice().stream(), other.advice().stream()).distinct().toList());
+        Stream.concat(one.remedies().stream(), other.remedies().stream()).distinct().toList());
   }
 
   /// How much metadata a pool takes when its data are full.
@@ -113,9 +131,9 @@ public final class Observations {
 
   /// Says that a host was not checked yet, so that the alerts of earlier checks stay.
   public static List<Observation> unchecked(String host) {
-    return Stream.of(Trouble.values())
-        .filter(trouble -> Rules.of(trouble).isChecked())
-        .map(trouble -> Observation.of(UNSEEN, Map.of("host", host, "code", trouble.code()), 1))
+    return ProblemCode.alerts().stream()
+        .filter(code -> Rules.of(code).isChecked())
+        .map(code -> Observation.of(UNSEEN, Map.of("host", host, "code", code.id()), 1))
         .toList();
   }
 
@@ -230,7 +248,7 @@ public final class Observations {
     var state = state(pool);
     for (var each : POOL_STATES) {
       var flag = Metric.THIN_POOL_STATE.of(with(labels, "state", each), each.equals(state));
-      seen.add(flag.about(subject).because(each.equals(state) ? pool.health().problem() : ""));
+      seen.add(flag.about(subject).because(each.equals(state) ? pool.health().reason() : ""));
     }
     var rule = pool.selfExtension();
     see(Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED, labels, rule != null && !rule.watched() ? 1 : 0);
@@ -245,8 +263,7 @@ public final class Observations {
   }
 
   /// A thin pool is degraded by the needs-check flag, or by a missing device of its group, which
-  /// has its own alert. One without metadata needs no check: its driver's symptoms name the
-  /// trouble.
+  /// has its own alert. One without metadata needs no check: its driver's problems name the code.
   private String state(Pool pool) {
     return switch (pool.health().state()) {
       case OK, UNKNOWN, WARNING -> "rw";

@@ -1,6 +1,7 @@
 package io.lumeo.alerts;
 
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -42,18 +43,18 @@ public final class PrometheusRules {
     yaml.append("          description: ").append(quoted(rule.meaning())).append('\n');
     var next =
         template(
-            rule, String.join("\n", rule.next().stream().map(line -> placed(rule, line)).toList()));
+            rule,
+            String.join("\n", rule.next().stream().map(remedy -> placed(rule, remedy)).toList()));
     yaml.append("          next_steps: ").append(quoted(next)).append('\n');
   }
 
   /// Prometheus knows a host by its name in the configuration, which need not be one that ssh
   /// reaches. So a host's own program is not put behind `ssh`, and its comment says where to run
   /// it.
-  private static String placed(Rule rule, String line) {
+  private static String placed(Rule rule, Remedy step) {
+    var line = step.line();
     boolean isOfHost =
-        Advice.ofLine(line).kind() == Advice.Kind.LOOK
-            && !line.startsWith("lumeo ")
-            && rule.title().contains("{host}");
+        step.action() == RemedyAction.RUN_PROGRAM && rule.plainTitle().contains("{host}");
     return isOfHost ? line + "; run it on host {host}" : line;
   }
 

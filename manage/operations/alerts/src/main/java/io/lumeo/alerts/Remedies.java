@@ -1,10 +1,10 @@
 package io.lumeo.alerts;
 
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Volume;
 import java.util.HashMap;
 import java.util.List;
@@ -36,9 +36,9 @@ final class Remedies {
   }
 
   /// Nothing where no change of storage mends it.
-  List<Advice> of(Trouble trouble, Alert alert) {
+  List<Remedy> of(ProblemCode code, Alert alert) {
     try {
-      return advisor(alert).flatMap(advisor -> of(trouble, alert, advisor)).orElse(List.of());
+      return advisor(alert).flatMap(advisor -> of(code, alert, advisor)).orElse(List.of());
     } catch (RuntimeException e) {
       // The planner sees broken hosts here. Its failure must not silence every alert.
       LOG.log(System.Logger.Level.WARNING, "no advice could be planned for " + alert.rule(), e);
@@ -52,21 +52,20 @@ final class Remedies {
         : byHost.computeIfAbsent(alert.system(), advisors);
   }
 
-  private static Optional<List<Advice>> of(Trouble trouble, Alert alert, Advisor advisor) {
+  private static Optional<List<Remedy>> of(ProblemCode code, Alert alert, Advisor advisor) {
     var inventory = advisor.inventory();
     return inventory
         .pool(alert.subject())
-        .map(pool -> ofPool(trouble, alert, pool, advisor))
-        .or(() ->
-            inventory.volume(alert.subject()).map(volume -> ofVolume(trouble, volume, advisor)));
+        .map(pool -> ofPool(code, alert, pool, advisor))
+        .or(() -> inventory.volume(alert.subject()).map(volume -> ofVolume(code, volume, advisor)));
   }
 
-  private static List<Advice> both(List<Advice> first, List<Advice> second) {
+  private static List<Remedy> both(List<Remedy> first, List<Remedy> second) {
     return Stream.concat(first.stream(), second.stream()).toList();
   }
 
-  private static List<Advice> ofPool(Trouble trouble, Alert alert, Pool pool, Advisor advisor) {
-    return switch (trouble) {
+  private static List<Remedy> ofPool(ProblemCode code, Alert alert, Pool pool, Advisor advisor) {
+    return switch (code) {
       case POOL_DATA_FULL, POOL_FULL_SOON, POOL_FILLING_FAST ->
           "metadata".equals(alert.labels().get("resource"))
               ? advisor.extendMetadata(pool)
@@ -83,8 +82,8 @@ final class Remedies {
     };
   }
 
-  private static List<Advice> ofVolume(Trouble trouble, Volume volume, Advisor advisor) {
-    return switch (trouble) {
+  private static List<Remedy> ofVolume(ProblemCode code, Volume volume, Advisor advisor) {
+    return switch (code) {
       case SNAPSHOT_FULL, SNAPSHOT_STORE_FULL_SOON, SNAPSHOT_STORE_FILLING_FAST ->
           advisor.extendStore(volume);
       case SNAPSHOT_INVALID -> advisor.remove(volume);

@@ -1,14 +1,16 @@
 package io.lumeo.alerts;
 
+import io.lumeo.problem.MessageCatalog;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.Records;
-import io.lumeo.storage.Trouble;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.stream.Collectors;
 
 /// An alert rule: its condition, severities and text.
 ///
@@ -20,13 +22,11 @@ import java.util.stream.Collectors;
 /// @param hold how long the value must stay over a threshold before it is believed
 /// @param clearAfter how long it must be well before that is believed; doubled for each time the
 ///   alert came back within a day
-/// @param title what and where, with `{label}`, `{value}` and `{term}` to be filled in
-/// @param meaning what it means for whoever uses the storage
 /// @param next sentences, and commands that only look: `{label}` is filled in quoted for a shell. A
-///   command that changes something is never written here but planned, see [Alert#advice]
+///   command that changes something is never written here but planned, see [Alert#remedies]
 /// @param exceptions the steps of single things, by all of their labels, in place of `steps`
 public record Rule(
-    Trouble trouble,
+    ProblemCode code,
     Measure measure,
     Direction direction,
     List<Step> steps,
@@ -34,9 +34,7 @@ public record Rule(
     Quantity quantity,
     Duration hold,
     Duration clearAfter,
-    String title,
-    String meaning,
-    List<String> next,
+    List<Remedy> next,
     Map<SortedMap<String, String>, List<Step>> exceptions) {
 
   /// Where trouble lies.
@@ -56,11 +54,11 @@ public record Rule(
     exceptions = Map.copyOf(exceptions);
     if (hysteresis < 0 || hold.isNegative() || clearAfter.isNegative()) {
       throw new IllegalArgumentException(
-          "rule %s cannot have a negative hysteresis or duration".formatted(trouble.ruleName()));
+          "rule %s cannot have a negative hysteresis or duration".formatted(code.ruleName()));
     }
-    requireOrder(trouble.ruleName(), direction, steps);
+    requireOrder(code.ruleName(), direction, steps);
     for (var own : exceptions.values()) {
-      requireOrder(trouble.ruleName(), direction, own);
+      requireOrder(code.ruleName(), direction, own);
     }
   }
 
@@ -80,12 +78,29 @@ public record Rule(
 
   /// In the form `PoolDataFull`; part of an alert's identity.
   public String name() {
-    return trouble.ruleName();
+    return code.ruleName();
   }
 
-  /// The title for where no driver is known to say what a pool is called.
+  /// The title with a placeholder for each label, for use without a specific alert.
   public String plainTitle() {
-    return Words.withTerm(title, "");
+    return MessageCatalog.title(
+        code,
+        Map.of(
+            "term",
+            "pool",
+            "group",
+            "volume group",
+            "pool",
+            "{vg}/{pool}",
+            "volume",
+            "{vg}/{lv}",
+            "value",
+            "{value}"));
+  }
+
+  /// The consequence for users of the storage.
+  public String meaning() {
+    return MessageCatalog.meaning(code);
   }
 
   /// The mildest step of a severity.
@@ -134,23 +149,10 @@ public record Rule(
     return Records.with(this, "exceptions", others);
   }
 
-  /// The same rule with these options after each `lumeo` command among its next steps.
+  /// The same rule with these options for the built-in actions among its next steps.
   public Rule withCommandOptions(List<String> options) {
-    var words =
-        options.stream()
-            .map(word -> " " + io.lumeo.storage.Words.quoted(word))
-            .collect(Collectors.joining());
-    return Records.with(this, "next", next.stream().map(step -> withWords(step, words)).toList());
-  }
-
-  private static String withWords(String step, String words) {
-    if (!step.startsWith("lumeo ")) {
-      return step;
-    }
-    int comment = step.indexOf(" # ");
-    return comment < 0
-        ? step + words
-        : step.substring(0, comment) + words + step.substring(comment);
+    return Records.with(
+        this, "next", next.stream().map(step -> step.withOptions(options)).toList());
   }
 
   /// Whether only a check finds it, and no figure of an inventory.

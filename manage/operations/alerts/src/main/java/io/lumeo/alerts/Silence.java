@@ -1,5 +1,6 @@
 package io.lumeo.alerts;
 
+import io.lumeo.problem.Severity;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

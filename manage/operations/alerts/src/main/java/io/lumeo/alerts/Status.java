@@ -1,5 +1,6 @@
 package io.lumeo.alerts;
 
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.Health;
 
 /// The displayed state of a system, pool or volume, from best to worst. See [StatusBoard].

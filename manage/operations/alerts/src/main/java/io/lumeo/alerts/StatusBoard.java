@@ -1,9 +1,9 @@
 package io.lumeo.alerts;
 
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Volume;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -69,13 +69,13 @@ public final class StatusBoard {
     var found = new ArrayList<Condition>();
     for (var pool : inventory.pools()) {
       var name = inventory.nameOf(pool);
-      found.add(new Condition(Status.of(pool.health()), name, pool.health().problem()));
+      found.add(new Condition(Status.of(pool.health()), name, pool.health().reason()));
       found.add(new Condition(usage(pool), name, "its usage is above the threshold"));
     }
     for (var volume : inventory.volumes()) {
       var health = volume.health();
       if (!health.isOk() && !NameResolver.isTrashed(volume)) {
-        found.add(new Condition(Status.of(health), inventory.nameOf(volume), health.problem()));
+        found.add(new Condition(Status.of(health), inventory.nameOf(volume), health.reason()));
       }
     }
     return found.stream()
@@ -96,27 +96,27 @@ public final class StatusBoard {
 
   /// Of the data of a pool that hands out space as it is written.
   public Thresholds poolData() {
-    return thresholds(Trouble.POOL_DATA_FULL);
+    return thresholds(ProblemCode.POOL_DATA_FULL);
   }
 
   /// Of the metadata of such a pool.
   public Thresholds poolMetadata() {
-    return thresholds(Trouble.POOL_METADATA_FULL);
+    return thresholds(ProblemCode.POOL_METADATA_FULL);
   }
 
   /// Of the store of a classic snapshot.
   public Thresholds snapshotStore() {
-    return thresholds(Trouble.SNAPSHOT_FULL);
+    return thresholds(ProblemCode.SNAPSHOT_FULL);
   }
 
   /// Of a mounted file system.
   public Thresholds fileSystem() {
-    return thresholds(Trouble.FILE_SYSTEM_FULL);
+    return thresholds(ProblemCode.FILE_SYSTEM_FULL);
   }
 
-  private Thresholds thresholds(Trouble trouble) {
+  private Thresholds thresholds(ProblemCode code) {
     return rules.stream()
-        .filter(rule -> rule.trouble() == trouble)
+        .filter(rule -> rule.code() == code)
         .findFirst()
         .map(Thresholds::of)
         .orElse(Thresholds.NONE);

@@ -1,5 +1,6 @@
 package io.lumeo.alerts;
 
+import io.lumeo.problem.Severity;
 import org.jspecify.annotations.Nullable;
 
 /// The warning and critical usage thresholds, 0 to 1. Null where no rule sets one.

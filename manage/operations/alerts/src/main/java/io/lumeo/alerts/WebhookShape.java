@@ -1,5 +1,6 @@
 package io.lumeo.alerts;
 
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.Json;
 import java.net.URI;
 import java.util.LinkedHashMap;

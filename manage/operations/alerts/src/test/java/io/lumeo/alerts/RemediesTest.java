@@ -3,13 +3,14 @@ package io.lumeo.alerts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.ChangeRemedies;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Plan;
-import io.lumeo.storage.Symptoms;
-import io.lumeo.storage.Trouble;
+import io.lumeo.storage.ProblemCollector;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import java.time.Instant;
@@ -38,17 +39,17 @@ class RemediesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "PoolFullSoon, pool, pool0, data, --data 60G",
-    "PoolFullSoon, pool, pool0, metadata, --metadata 2G",
-    "PoolFillingFast, pool, pool0, data, --data 60G",
-    "PoolMetadataFillsFirst, pool, pool0, '', --metadata 2G",
+    "PoolFullSoon, pool, pool0, data, extend-pool-data db1:vg0/pool0 60G",
+    "PoolFullSoon, pool, pool0, metadata, extend-pool-metadata db1:vg0/pool0 2G",
+    "PoolFillingFast, pool, pool0, data, extend-pool-data db1:vg0/pool0 60G",
+    "PoolMetadataFillsFirst, pool, pool0, '', extend-pool-metadata db1:vg0/pool0 2G",
     "PoolNeedsCheck, pool, pool0, '', with a check",
     "PoolReadOnly, pool, pool0, '', with a check",
-    "PoolFailed, pool, pool0, '', pool repair",
-    "PoolNotWatched, pool, pool0, '', maintain monitor",
+    "PoolFailed, pool, pool0, '', repair-lvm-pool",
+    "PoolNotWatched, pool, pool0, '', maintain-lvm monitor",
     "GroupCannotExtend, pool, '', '', blank disk",
-    "SnapshotStoreFullSoon, lv, root-snap, '', snapshot extend",
-    "SnapshotStoreFillingFast, lv, root-snap, '', snapshot extend",
+    "SnapshotStoreFullSoon, lv, root-snap, '', extend-snapshot-store",
+    "SnapshotStoreFillingFast, lv, root-snap, '', extend-snapshot-store",
     "SnapshotInvalid, lv, root-snap, '', remove it",
     "FileSystemFullSoon, lv, root, '', vg0/root 24G",
     "FileSystemFillingFast, lv, root, '', vg0/root 24G",
@@ -65,7 +66,7 @@ class RemediesTest {
     assertThat(
             new Remedies(RemediesTest::advisor, Rules.defaults())
                 .of(
-                    Stream.of(Trouble.values())
+                    ProblemCode.alerts().stream()
                         .filter(any -> any.ruleName().equals(rule))
                         .findFirst()
                         .orElseThrow(),
@@ -78,15 +79,14 @@ class RemediesTest {
   @Test
   void theChangeIsToldFirstAndRememberedUntilItIsMended() {
     var full = look(AlertState.empty(), List.of());
-    assertThat(poolDataFull(full).text().next())
-        .startsWith("lumeo pool extend db1:vg0/pool0 --data 60G");
+    assertThat(poolDataFull(full).text().next()).startsWith("extend-pool-data db1:vg0/pool0 60G");
     var alert = poolDataFull(full).alert();
-    assertThat(Samples.stored(alert, Alert.class).advice())
-        .extracting(Advice::change)
+    assertThat(Samples.stored(alert, Alert.class).remedies())
+        .extracting(ChangeRemedies::change)
         .containsExactly(new Change.ExtendPoolData("pool-uuid", 60L << 30));
 
     var extended = new UsageSample("pool-uuid", new Usage(60L << 30, 40L << 30), null, Health.ok());
-    assertThat(poolDataFull(look(full.state(), List.of(extended))).alert().advice()).isEmpty();
+    assertThat(poolDataFull(look(full.state(), List.of(extended))).alert().remedies()).isEmpty();
   }
 
   @Test
@@ -105,7 +105,7 @@ class RemediesTest {
             _ -> Optional.of(failing),
             AlertSettings.defaults(),
             NOW);
-    assertThat(poolDataFull(evaluation).alert().advice()).isEmpty();
+    assertThat(poolDataFull(evaluation).alert().remedies()).isEmpty();
   }
 
   @Test
@@ -128,9 +128,9 @@ class RemediesTest {
     assertThat(statuses.fileSystem()).isEqualTo(new Thresholds(0.9, 0.95));
 
     // What only waits for its end hides nothing.
-    assertThat(Remedy.of(poolDataFull(look(full.state(), List.of())).alert(), List.of()))
-        .extracting(Remedy::action)
-        .startsWith(Remedy.Action.EXTEND);
+    assertThat(AlertFix.of(poolDataFull(look(full.state(), List.of())).alert(), List.of()))
+        .extracting(AlertFix::action)
+        .startsWith(AlertFix.Action.EXTEND);
   }
 
   @Test
@@ -141,16 +141,17 @@ class RemediesTest {
 
   private static List<String> withFullDisk(long usedGib) {
     var inventory = Inventories.db1();
-    var symptoms = new Symptoms(inventory);
-    symptoms.add(
-        Trouble.DISK_NEARLY_FULL, inventory.pool("pool-uuid").orElseThrow(), "full", List.of());
+    var problems = new ProblemCollector(inventory);
+    problems.add(
+        ProblemCode.DISK_NEARLY_FULL, inventory.pool("pool-uuid").orElseThrow(), "full", List.of());
     var use = new UsageSample("pool-uuid", new Usage(50L << 30, usedGib << 30), null, Health.ok());
     var seen =
         Stream.concat(
                 Observations.of(inventory, List.of(use), NOW).stream(),
-                Observations.ofSymptoms(inventory, symptoms.all()).stream())
+                Observations.ofChecks(problems.result()).stream())
             .toList();
-    var rules = Stream.of(Trouble.POOL_DATA_FULL, Trouble.DISK_NEARLY_FULL).map(Rules::of).toList();
+    var rules =
+        Stream.of(ProblemCode.POOL_DATA_FULL, ProblemCode.DISK_NEARLY_FULL).map(Rules::of).toList();
     var settings = AlertSettings.defaults().withRules(rules);
     var state = Evaluator.evaluate(AlertState.empty(), seen, settings, NOW).state();
     return Evaluator.known(state, settings, NOW).stream().map(it -> it.alert().rule()).toList();
@@ -162,12 +163,12 @@ class RemediesTest {
     var alerts =
         Evaluator.evaluate(AlertState.empty(), List.of(late), AlertSettings.defaults(), NOW);
     assertThat(
-            Remedy.of(
+            AlertFix.of(
                 alerts.standing().getFirst().alert(), List.of("--config", "/my pool/lumeo.yaml")))
         .containsExactly(
-            new Remedy(
-                Remedy.Action.RUN,
-                "lumeo policy run daily --config '/my pool/lumeo.yaml'",
+            new AlertFix(
+                AlertFix.Action.RUN,
+                "run-policy daily --config /my pool/lumeo.yaml",
                 null,
                 "daily"));
   }
@@ -176,13 +177,13 @@ class RemediesTest {
   void aSymptomFiresWithItsAdviceOrRulesOutWhatTheFiguresSay() {
     var inventory = Inventories.db1();
     var pool = inventory.pool("pool-uuid").orElseThrow();
-    var symptoms = new Symptoms(inventory);
-    symptoms.ruleOut(Trouble.POOL_DATA_FULL, pool.uuid());
-    symptoms.add(Trouble.POOL_NEEDS_CHECK, pool, "it is marked", List.of());
-    symptoms.add(Trouble.TOOL_WARNING, "db1", true, "odd", List.of());
-    symptoms.add(Trouble.TOOL_WARNING, "db1", "worse", List.of(Advice.look("dmesg")));
+    var problems = new ProblemCollector(inventory);
+    problems.ruleOut(ProblemCode.POOL_DATA_FULL, pool.uuid());
+    problems.add(ProblemCode.POOL_NEEDS_CHECK, pool, "it is marked", List.of());
+    problems.add(ProblemCode.TOOL_WARNING, "db1", true, "odd", List.of());
+    problems.add(ProblemCode.TOOL_WARNING, "db1", "worse", List.of(Remedy.look("dmesg")));
     var seen = new ArrayList<>(Observations.of(inventory, List.of(), NOW));
-    seen.addAll(Observations.ofSymptoms(inventory, symptoms.all()));
+    seen.addAll(Observations.ofChecks(problems.result()));
     var found = Evaluator.once(seen, advisor("db1").orElseThrow(), Rules.defaults(), NOW);
     assertThat(found)
         .extracting(known -> known.alert().rule())
@@ -192,8 +193,8 @@ class RemediesTest {
     assertThat(found)
         .map(KnownAlert::alert)
         .filteredOn(alert -> alert.rule().equals("ToolWarning"))
-        .extracting(Alert::because, Alert::advice)
-        .containsExactly(tuple("odd; worse", List.of(Advice.look("dmesg"))));
+        .extracting(alert -> alert.problem().detail(), Alert::remedies)
+        .containsExactly(tuple("odd; worse", List.of(Remedy.look("dmesg"))));
   }
 
   private static Evaluation look(AlertState before, List<UsageSample> fresher) {

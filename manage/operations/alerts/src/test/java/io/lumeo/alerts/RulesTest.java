@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.alerts.Measure.Gauge;
 import io.lumeo.alerts.Rule.Step;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.HostShell;
-import io.lumeo.storage.Trouble;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class RulesTest {
   private static final Instant NOW = Instant.parse("2026-03-01T00:00:00Z");
-  private static final Path FILE = Path.of("docs/prometheus/lumeo.rules.yaml");
+
   private static final Pattern METRIC = Pattern.compile("lumeo_\\w+");
 
   @ParameterizedTest
@@ -85,7 +87,7 @@ class RulesTest {
     for (var rule : Rules.defaults()) {
       assertThat(rule.meaning()).as(rule.name()).hasSizeGreaterThan(30).endsWith(".");
       assertThat(rule.next()).as(rule.name()).isNotEmpty();
-      assertThat(rule.title()).as(rule.name()).hasSizeGreaterThan(10);
+      assertThat(rule.plainTitle()).as(rule.name()).hasSizeGreaterThan(10);
     }
   }
 
@@ -97,7 +99,10 @@ class RulesTest {
       var metric = METRIC.matcher(rule.measure().expression()).results().findFirst().orElseThrow();
       var seen = new TreeMap<String, String>(Map.of("value", "v"));
       labels.get(metric.group()).forEach(label -> seen.put(label, "x"));
-      for (var text : List.of(rule.plainTitle(), String.join("\n", rule.next()))) {
+      for (var text :
+          List.of(
+              rule.plainTitle(),
+              String.join("\n", rule.next().stream().map(Remedy::line).toList()))) {
         Words.fill(
             text,
             name -> {
@@ -118,7 +123,7 @@ class RulesTest {
         .isNotEmpty()
         .noneMatch(step -> step.contains("lvs"));
     assertThat(AlertText.of(rule("PoolFullSoon"), alert, HostShell.LOCAL, NOW).next())
-        .contains("lumeo forecast pool --host local # only looks");
+        .contains("forecast pool local # only looks");
   }
 
   @Test
@@ -135,8 +140,8 @@ class RulesTest {
   @Test
   void onlyTroublesOfLvmAloneNameItsToolsOrTheKernelsLog() {
     assertThat(Rules.defaults())
-        .filteredOn(
-            rule -> rule.next().stream().anyMatch(step -> step.matches("(dmesg|lvs|vgs|pvs) .*")))
+        .filteredOn(rule ->
+            rule.next().stream().anyMatch(step -> step.command().matches("(dmesg|lvs|vgs|pvs) .*")))
         .extracting(Rule::name)
         .containsExactlyInAnyOrder(
             "DeviceMissing", "SnapshotInvalid", "PoolNotWatched", "GroupCannotExtend");
@@ -146,9 +151,10 @@ class RulesTest {
   @Test
   void aRuleHasOnlySentencesAndCommandsThatLook() {
     var looks =
-        "(dmesg|lvs|vgs|pvs|iostat|df|lsof|ps|journalctl|systemctl status|lumeo (doctor|forecast|audit verify|\\w+ (list|show|explain)|.* --dry-run))\\b.* # only looks";
+        "(dmesg|lvs|vgs|pvs|iostat|df|lsof|ps|journalctl|systemctl status|diagnose|forecast|verify|list|show|explain|preview)\\b.* # only looks";
     assertThat(Rules.defaults())
         .flatExtracting(Rule::next)
+        .map(Remedy::line)
         .filteredOn(step -> !step.matches(looks))
         .allSatisfy(step ->
             assertThat(step)
@@ -169,8 +175,8 @@ class RulesTest {
             NOW);
     assertThat(text.title()).isEqualTo("Data of pool vg0/p; rm -rf '/' on db?1 is 91.4 % full");
     assertThat(text.meaning()).endsWith("look as if they had room. Why: it is?so.");
-    assertThat(AlertText.of(rule("PoolFullSoon"), alert, HostShell.LOCAL, NOW).next())
-        .contains("lumeo forecast vg0/'p; rm -rf '\\''/'\\''' --host 'db?1' # only looks");
+    assertThat(AlertText.of(rule("PoolNotWatched"), alert, HostShell.LOCAL, NOW).next())
+        .contains("lvs -o+lv_profile,seg_monitor vg0/'p; rm -rf '\\''/'\\''' # only looks");
   }
 
   @Test
@@ -241,20 +247,10 @@ class RulesTest {
   }
 
   @Test
-  void theRulesForPrometheusAreThoseOfTheTable() throws IOException {
-    var yaml = PrometheusRules.yaml(Rules.defaults());
-    var file = Repository.path(FILE);
-    if (!System.getProperty("rewrite", "").isBlank()) {
-      Files.writeString(file, yaml);
-    }
-    assertThat(file).as("written anew with -Drewrite").hasContent(yaml);
-  }
-
-  @Test
   void forPrometheusAHostsOwnProgramSaysWhereItIsRun() {
     assertThat(PrometheusRules.yaml(Rules.defaults()))
         .contains("vgs {{ $labels.vg }} # only looks; run it on host {{ $labels.host }}")
-        .contains("lumeo doctor --host {{ $labels.host }} # only looks\"")
+        .contains("diagnose {{ $labels.host }} # only looks\"")
         .contains("journalctl -u lumeo-agent -n 50 # only looks\"");
   }
 
@@ -274,8 +270,8 @@ class RulesTest {
   private static String table() {
     var table =
         new StringBuilder("| code | steps | after | what it means |\n| --- | --- | --- | --- |\n");
-    for (var trouble : Trouble.values()) {
-      var rule = Rules.of(trouble);
+    for (var code : ProblemCode.alerts()) {
+      var rule = Rules.of(code);
       var what =
           rule.isChecked()
               ? rule.plainTitle().substring(0, rule.plainTitle().lastIndexOf(':')) + ". "
@@ -289,8 +285,7 @@ class RulesTest {
               ? "at once"
               : Quantity.SECONDS.text((double) rule.hold().toSeconds());
       table.append(
-          "| `%s` | %s | %s | %s |\n"
-              .formatted(trouble.code(), steps, hold, what + rule.meaning()));
+          "| `%s` | %s | %s | %s |\n".formatted(code.id(), steps, hold, what + rule.meaning()));
     }
     return table.toString();
   }

@@ -1,11 +1,11 @@
 package io.lumeo.alerts;
 
-import io.lumeo.storage.Advice;
-import io.lumeo.storage.Change;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.HostShell;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
-import io.lumeo.storage.Trouble;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -41,12 +41,8 @@ final class Samples {
   static Notice notice(Notice.Kind kind, String lv) {
     var labels = new TreeMap<>(Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", lv));
     var alert = alert("SnapshotFull", labels, 0.95, AT.minusSeconds(90));
-    var extension =
-        new Advice(
-            Advice.Kind.CHANGE,
-            "lumeo lvm snapshot extend vg0/%s 2G".formatted(lv),
-            new Change.ExtendSnapshotStore(lv, 2L << 30));
-    var rule = Rules.of(Trouble.SNAPSHOT_FULL);
+    var extension = RemedyAction.EXTEND_SNAPSHOT_STORE.of("vg0/" + lv, "2G");
+    var rule = Rules.of(ProblemCode.SNAPSHOT_FULL);
     return new Notice(
         kind,
         alert,

@@ -3,6 +3,7 @@ package io.lumeo.alerts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.problem.Severity;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -91,7 +91,7 @@ class WebhookChannelTest {
     assertThat(json.at("/alerts/0/status").stringValue()).isEqualTo("firing");
     assertThat(json.at("/alerts/0/severity").stringValue()).isEqualTo("critical");
     assertThat(json.at("/alerts/0/value").doubleValue()).isEqualTo(0.95);
-    assertThat(json.at("/alerts/0/next/0").stringValue()).startsWith("lumeo lvm snapshot extend");
+    assertThat(json.at("/alerts/0/next/0").stringValue()).startsWith("extend-snapshot-store");
     assertThat(json.at("/alerts/1/status").stringValue()).isEqualTo("resolved");
     assertThat(json.at("/alerts/1/endedAt").stringValue()).isEqualTo("2026-03-01T12:00:00Z");
   }

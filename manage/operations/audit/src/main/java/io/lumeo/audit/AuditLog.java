@@ -1,5 +1,6 @@
 package io.lumeo.audit;
 
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.state.Database;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -376,7 +377,8 @@ public final class AuditLog implements AutoCloseable {
       note(
           "audit.damaged",
           AuditResult.FAILED,
-          "the record does not continue to where the state file knows it; run lumeo audit verify");
+          "the record does not continue to where the state file knows it; run %s"
+              .formatted(RemedyAction.VERIFY_AUDIT_LOG.of().command()));
     }
     if (kept.isPresent()) {
       var reason = "an unfinished line was moved to " + kept.get().getFileName();

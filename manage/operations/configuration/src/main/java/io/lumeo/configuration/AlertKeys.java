@@ -5,10 +5,10 @@ import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Quantity;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rules;
-import io.lumeo.alerts.Severity;
 import io.lumeo.alerts.Silence;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.Records;
-import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Units;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,19 +22,18 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// The keys of `alerts:`.
 final class AlertKeys {
   /// Their limits are fixed, or are set elsewhere: in `monitors` and in the policies.
-  private static final Set<Trouble> UNGRADED =
+  private static final Set<ProblemCode> UNGRADED =
       EnumSet.of(
-          Trouble.POOL_METADATA_FILLS_FIRST,
-          Trouble.GROUP_CANNOT_EXTEND,
-          Trouble.VERIFICATION_OLD,
-          Trouble.COPY_OLD,
-          Trouble.IOPS_DROPPED,
-          Trouble.LATENCY_HIGH);
+          ProblemCode.POOL_METADATA_FILLS_FIRST,
+          ProblemCode.GROUP_CANNOT_EXTEND,
+          ProblemCode.VERIFICATION_OLD,
+          ProblemCode.COPY_OLD,
+          ProblemCode.IOPS_DROPPED,
+          ProblemCode.LATENCY_HIGH);
 
   private static final Pattern PLACE = Pattern.compile("\\{[a-z_]+}(/\\{[a-z_]+})?");
 
@@ -90,7 +89,7 @@ final class AlertKeys {
             "rules", "What is worth an alert, where it is not as usual", AlertKeys::table);
     var plain = rule("rule", "A rule without levels", Optional.empty());
     for (var rule : Rules.defaults()) {
-      var id = rule.trouble().code();
+      var id = rule.code().id();
       var about = PLACE.matcher(rule.plainTitle()).replaceAll("…");
       rules.optional(
           id, levels(rule).isEmpty() ? plain : rule("rule-" + id, about, Optional.of(rule)), about);
@@ -102,7 +101,7 @@ final class AlertKeys {
     var rules = new ArrayList<Rule>();
     var channels = new HashMap<String, List<String>>();
     for (var rule : Rules.defaults()) {
-      var written = values.find(rule.trouble().code(), Values.class);
+      var written = values.find(rule.code().id(), Values.class);
       if (written.isEmpty()) {
         rules.add(rule);
         continue;
@@ -146,7 +145,7 @@ final class AlertKeys {
   private static Map<Severity, Double> levels(Rule rule) {
     var levels = new EnumMap<Severity, Double>(Severity.class);
     var isGraded = rule.quantity() == Quantity.RATIO || rule.quantity() == Quantity.SECONDS;
-    if (isGraded && !UNGRADED.contains(rule.trouble())) {
+    if (isGraded && !UNGRADED.contains(rule.code())) {
       rule.steps().forEach(step -> levels.putIfAbsent(step.severity(), step.threshold()));
     }
     return levels;
@@ -175,7 +174,7 @@ final class AlertKeys {
       values.mistake(
           values.has("warning") ? "warning" : "critical",
           "the warning of %s at %s comes after the critical alert at %s"
-              .formatted(rule.trouble().code(), text(rule, warning), text(rule, critical)));
+              .formatted(rule.code().id(), text(rule, warning), text(rule, critical)));
     }
   }
 
@@ -188,9 +187,9 @@ final class AlertKeys {
   /// One always matches the rule, since a silence without matchers matches nothing.
   private static List<LabelMatcher> matchers(Values values) {
     var rules =
-        Stream.of(Trouble.values())
-            .filter(trouble -> values.get("rule", Glob.class).matches(trouble.code()))
-            .map(Trouble::ruleName)
+        ProblemCode.alerts().stream()
+            .filter(code -> values.get("rule", Glob.class).matches(code.id()))
+            .map(ProblemCode::ruleName)
             .collect(Collectors.joining("|"));
     var matchers = new ArrayList<>(List.of(new LabelMatcher("alertname", true, true, rules)));
     var host = values.get("host", Glob.class);
@@ -214,7 +213,7 @@ final class AlertKeys {
 
   private static void checkRule(Glob glob, Yaml.Scalar yaml, String path, Reading reading)
       throws WrongValue {
-    var ids = Stream.of(Trouble.values()).map(Trouble::code).toList();
+    var ids = ProblemCode.alerts().stream().map(ProblemCode::id).toList();
     if (ids.stream().noneMatch(glob::matches)) {
       throw new WrongValue("is no rule" + Words.suggestion(glob.text(), ids));
     }

@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.problem.RemedyAction;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -182,9 +183,10 @@ public final class AutoscalerImport {
     yaml.append("# Converted from %s.%n".formatted(Words.shown(source.file())));
     yaml.append(
         """
-        # Check it with `lumeo config check` and read it through: growth also has a maximum, a
+        # Check it with `%s` and read it through: growth also has a maximum, a
         # reserve and a look ahead, which the old file could not say.
-        """);
+        """
+            .formatted(RemedyAction.CHECK_CONFIG.of().command()));
     leftOut.forEach(key -> yaml.append("# Not carried over: %s.%n".formatted(key)));
     yaml.append(
         """

@@ -94,7 +94,7 @@ public record Configuration(
               "server",
               ServerSettings.SECTION,
               "at 127.0.0.1:9000, without a pool of its own",
-              "what 'lumeo serve' serves, and where")
+              "what the server serves, and where")
           .computed("database", DatabaseSettings::of)
           .computed("policies", Configuration::policiesOf)
           .computed("file", _ -> Optional.empty())

@@ -1,6 +1,7 @@
 package io.lumeo.configuration;
 
 import io.lumeo.policies.RetentionPolicy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import java.time.ZoneId;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// @param configuration what `sources` say
 public record PolicyEditor(List<SourceText> sources, Configuration configuration) {
   private static final String FILE = "conf.d/policies.yaml";
-  private static final String HEAD = "# Written by 'lumeo policy add' and the console.\npolicies:";
+  private static final String HEAD = "# Written by the command line and the console.\npolicies:";
   private static final List<Object> POLICIES = List.of("policies");
   private static final Map<String, Integer> USUALLY_KEPT =
       Map.of("@hourly", 24, "@daily", 7, "@weekly", 4);
@@ -96,8 +97,11 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
     }
     if (former.contains(id)) {
       throw new StorageFailure.Refused(
-          "a removed policy '%1$s' has left snapshots, which this one would delete as its own; give it another name, or delete them first with 'lumeo snapshot prune %1$s'"
-              .formatted(id));
+          "a removed policy '%s' has left snapshots, which this one would delete as its own"
+              .formatted(id),
+          RemedyAction.PRUNE_SNAPSHOTS
+              .of(id)
+              .withInstruction("give it another name, or delete them first with '{command}'"));
     }
     var policy = new LinkedHashMap<String, Object>();
     policy.put("id", id);
@@ -181,7 +185,8 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
   public List<SourceText> remove(String id) throws StorageFailure {
     if (configuration.policy(id).migration().isPresent()) {
       throw new StorageFailure.Refused(
-          "policy '%1$s' is a migration; end it: lumeo migration cancel %1$s".formatted(id));
+          "policy '%s' is a migration".formatted(id),
+          RemedyAction.CANCEL_MIGRATION.of(id).withInstruction("end it: {command}"));
     }
     return without(id);
   }

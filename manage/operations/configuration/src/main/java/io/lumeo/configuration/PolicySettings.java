@@ -82,7 +82,7 @@ public record PolicySettings(
           .optional(
               "migration",
               MigrationSettings.SECTION,
-              "makes it a migration; written by 'lumeo migration start'")
+              "makes it a migration; written when a migration starts")
           .secret(
               "ping",
               Scalars.SECRET_ADDRESS,

@@ -59,7 +59,7 @@ public record ServerSettings(
       Section.of(
               ServerSettings.class,
               "server",
-              "What 'lumeo serve' serves, and where; a change holds from its next start on")
+              "What the server serves, and where; a change holds from its next start on")
           .defaulting(
               "listen",
               LISTEN,

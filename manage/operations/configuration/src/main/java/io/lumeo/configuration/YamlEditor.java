@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -202,8 +203,9 @@ record YamlEditor(SourceText source) {
 
   private StorageFailure.Refused refusal() {
     return new StorageFailure.Refused(
-        "%s cannot be changed in just this place, as when an alias repeats it; edit the file and run 'lumeo config apply'"
-            .formatted(source.file()));
+        "%s cannot be changed in just this place, as when an alias repeats it"
+            .formatted(source.file()),
+        RemedyAction.APPLY_CONFIG.of().withInstruction("edit the file and run '{command}'"));
   }
 
   private Optional<Object> data() {

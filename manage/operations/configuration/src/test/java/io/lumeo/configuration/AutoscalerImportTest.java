@@ -35,7 +35,7 @@ class AutoscalerImportTest {
         .isEqualTo(
             """
             # Converted from targets.yaml.
-            # Check it with `lumeo config check` and read it through: growth also has a maximum, a
+            # Check it with `check-config` and read it through: growth also has a maximum, a
             # reserve and a look ahead, which the old file could not say.
             # Not carried over: webhook.
 

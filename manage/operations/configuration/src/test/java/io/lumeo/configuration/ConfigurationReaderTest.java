@@ -7,16 +7,16 @@ import io.lumeo.alerts.Channel;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.SecretSource;
-import io.lumeo.alerts.Severity;
 import io.lumeo.alerts.SmtpChannel;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.Bucket;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.MinimumFree;
 import io.lumeo.policies.RetentionPolicy;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Severity;
 import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.state.StateLocation.SqliteFile;
-import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Units;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -29,7 +29,6 @@ import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ConfigurationReaderTest {
@@ -170,7 +169,7 @@ class ConfigurationReaderTest {
     assertThat(read.monitors().limits().getFirst().latency()).contains(Duration.ofMillis(20));
     assertThat(read.alerts().rules())
         .contains(
-            Rules.of(Trouble.POOL_FULL_SOON)
+            Rules.of(ProblemCode.POOL_FULL_SOON)
                 .withSteps(List.of(new Rule.Step(Severity.WARNING, 14 * 86_400))));
     assertThat(read.alerts().silences().getFirst().until())
         .isEqualTo(Instant.parse("2026-12-27T06:00:00Z"));
@@ -189,8 +188,7 @@ class ConfigurationReaderTest {
 
   @Test
   void everyRuleOfTheTableCanBeNamedAndKeepsItsDefaults() {
-    var all =
-        Stream.of(Trouble.values()).map(trouble -> trouble.code() + ": {enabled: true}").toList();
+    var all = ProblemCode.alerts().stream().map(code -> code.id() + ": {enabled: true}").toList();
     assertThat(Sample.valid("alerts: {rules: {%s}}".formatted(String.join(", ", all))).alerts())
         .isEqualTo(AlertSettings.defaults());
   }

@@ -7,12 +7,14 @@ import io.lumeo.alerts.Observations;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.policies.MetadataNeed;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Symptom;
-import io.lumeo.storage.Symptoms;
-import io.lumeo.storage.Trouble;
+import io.lumeo.storage.ProblemCollector;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.Volume;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +32,7 @@ public final class Doctor {
     var inventory = diagnosis.inventory();
     var now = inventory.takenAt();
     var seen = new ArrayList<Observation>(Observations.of(inventory, List.of(), now));
-    seen.addAll(Observations.ofSymptoms(inventory, symptoms(diagnosis, advisor)));
+    seen.addAll(Observations.ofChecks(withCommonChecks(diagnosis, advisor)));
     for (var pool : inventory.pools()) {
       if (pool.isThin()) {
         seen.add(Observations.metadataNeeded(inventory, pool, MetadataNeed.bytes(pool)));
@@ -40,20 +42,35 @@ public final class Doctor {
     return new Examination(
         inventory.system(),
         now,
-        alerts.stream().map(Finding::of).toList(),
+        alerts.stream().map(Doctor::problemOf).toList(),
         gauges(inventory, new StatusBoard(rules, alerts)));
   }
 
   /// What the system's own checks and those of every system find.
-  public static List<Symptom> symptoms(CheckResult diagnosis, Advisor advisor) {
-    var common = new Symptoms(diagnosis.inventory());
+  public static CheckResult withCommonChecks(CheckResult diagnosis, Advisor advisor) {
+    var common = new ProblemCollector(diagnosis.inventory());
     new InventoryChecks(advisor, common).run();
-    return Stream.concat(diagnosis.symptoms().stream(), common.all().stream()).toList();
+    return Records.with(
+        diagnosis,
+        "problems",
+        Stream.concat(diagnosis.problems().stream(), common.result().problems().stream()).toList());
+  }
+
+  /// Shows the planned remedies, or else the rule's steps except the one that runs the doctor.
+  private static Problem problemOf(KnownAlert known) {
+    var problem = known.problem();
+    var planned = known.alert().remedies();
+    return problem.withRemedies(
+        planned.isEmpty()
+            ? problem.remedies().stream()
+                .filter(it -> it.action() != RemedyAction.DIAGNOSE)
+                .toList()
+            : planned);
   }
 
   /// Whether a trouble is ignored when a Lumeo growth rule extends its subject.
-  public static boolean isCuredByGrowth(Trouble trouble, boolean isNote) {
-    return switch (trouble) {
+  public static boolean isCuredByGrowth(ProblemCode code, boolean isNote) {
+    return switch (code) {
       case POOL_OVER_PROVISIONED -> !isNote;
       case POOL_METADATA_FILLS_FIRST, SNAPSHOT_NOT_EXTENDED -> true;
       default -> false;

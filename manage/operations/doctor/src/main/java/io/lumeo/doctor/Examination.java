@@ -1,11 +1,13 @@
 package io.lumeo.doctor;
 
-import static io.lumeo.storage.Advice.look;
-import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.problem.Remedy.look;
+import static io.lumeo.problem.Remedy.manual;
 
-import io.lumeo.alerts.Severity;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.Severity;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 
@@ -16,10 +18,15 @@ import java.util.Set;
 /// @param findings worst first
 /// @param gauges how full its pools and snapshots are
 public record Examination(
-    String system, Instant takenAt, List<Finding> findings, List<Gauge> gauges) {
+    String system, Instant takenAt, List<Problem> findings, List<Gauge> gauges) {
+
+  private static final Comparator<Problem> WORST_FIRST =
+      Comparator.comparing(Problem::severity, Comparator.reverseOrder())
+          .thenComparing(Problem::code)
+          .thenComparing(Problem::subject);
 
   public Examination {
-    findings = findings.stream().sorted(Finding.WORST_FIRST).toList();
+    findings = findings.stream().sorted(WORST_FIRST).toList();
     gauges = List.copyOf(gauges);
   }
 
@@ -33,20 +40,17 @@ public record Examination(
   /// @param extended their names
   /// @param watched whether an agent is seen to run that does it
   public Examination whereLumeoExtends(Set<String> extended, boolean watched) {
-    var others = new ArrayList<Finding>();
+    var others = new ArrayList<Problem>();
     for (var finding : findings) {
-      if (!Doctor.isCuredByGrowth(finding.trouble(), finding.severity() == Severity.INFO)
+      if (!Doctor.isCuredByGrowth(finding.code(), finding.severity() == Severity.INFO)
           || !extended.contains(finding.subject())) {
         others.add(finding);
       } else if (!watched) {
         others.add(
-            new Finding(
-                finding.severity(),
-                finding.trouble(),
-                finding.subject(),
-                finding.problem(),
-                "A growth rule of Lumeo's is to extend it, and no agent is seen to run here.",
+            finding.withRemedies(
                 List.of(
+                    manual(
+                        "A growth rule of Lumeo's is to extend it, and no agent is seen to run here."),
                     manual("Start the service lumeo-agent."),
                     look("systemctl status lumeo-agent"))));
       }

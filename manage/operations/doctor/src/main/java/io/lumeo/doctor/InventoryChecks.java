@@ -1,17 +1,18 @@
 package io.lumeo.doctor;
 
-import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.problem.Remedy.manual;
 
 import io.lumeo.policies.Admission;
 import io.lumeo.policies.SnapshotAdmission;
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Symptoms;
-import io.lumeo.storage.Trouble;
+import io.lumeo.storage.ProblemCollector;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.Words;
 import java.time.Duration;
@@ -21,7 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// The checks that need only an inventory, and so hold for every system.
-record InventoryChecks(Advisor advisor, Symptoms symptoms) {
+record InventoryChecks(Advisor advisor, ProblemCollector problems) {
   /// From this fill of a file system on it will soon want to grow.
   private static final double WANTS_TO_GROW = 0.70;
 
@@ -61,8 +62,8 @@ record InventoryChecks(Advisor advisor, Symptoms symptoms) {
         && (state == Health.State.OK || state == Health.State.DEGRADED)
         && SnapshotAdmission.thin(pool) instanceof Admission.Refused refused
         && advisor.inventory().volumes().stream().anyMatch(any -> any.pool().equals(pool.uuid()))) {
-      symptoms.add(
-          Trouble.SNAPSHOTS_REFUSED,
+      problems.add(
+          ProblemCode.SNAPSHOTS_REFUSED,
           pool,
           refused.reason(),
           SnapshotAdmission.isDataOverThreshold(pool)
@@ -72,13 +73,13 @@ record InventoryChecks(Advisor advisor, Symptoms symptoms) {
   }
 
   private void health(Volume volume) {
-    var reason = volume.health().problem();
+    var reason = volume.health().reason();
     switch (volume.health().state()) {
       case OK, UNKNOWN, WARNING -> {}
-      case DEGRADED -> symptoms.add(Trouble.VOLUME_DEGRADED, volume, reason, List.of());
+      case DEGRADED -> problems.add(ProblemCode.VOLUME_DEGRADED, volume, reason, List.of());
       case OUT_OF_SPACE, READ_ONLY, INVALID, FAILED ->
-          symptoms.add(
-              Trouble.VOLUME_FAILED,
+          problems.add(
+              ProblemCode.VOLUME_FAILED,
               volume,
               reason,
               advisor.inventory().pool(volume.pool()).map(advisor::log).orElse(List.of()));
@@ -89,19 +90,19 @@ record InventoryChecks(Advisor advisor, Symptoms symptoms) {
     OwnTags.trashedUntilIn(volume.tags())
         .filter(until -> until.isBefore(advisor.inventory().takenAt()))
         .ifPresent(until ->
-            symptoms.add(
-                Trouble.TRASH_EXPIRED,
+            problems.add(
+                ProblemCode.TRASH_EXPIRED,
                 volume,
                 "%s has been in the trash past its time, which was %s"
                     .formatted(name(volume), until),
                 advisor.propose(new Change.Purge(volume.uuid()))));
     if (volume.tags().contains(OwnTags.VERIFY)) {
-      symptoms.add(
-          Trouble.INSPECTION_LEFT,
+      problems.add(
+          ProblemCode.INSPECTION_LEFT,
           volume,
           "%s is the clone of an inspection".formatted(name(volume)),
           List.of(
-              advisor.look("lumeo plan list"),
+              advisor.targeted(RemedyAction.LIST_PLANS.of().readOnly()),
               manual("Finish the plan that is listed for it; an agent does so by itself.")));
     }
   }
@@ -116,16 +117,16 @@ record InventoryChecks(Advisor advisor, Symptoms symptoms) {
     boolean classic = snapshot.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
     var state = snapshot.health().state();
     if (age.compareTo(CLOCK_DIFFERENCE.negated()) < 0) {
-      symptoms.add(
-          Trouble.SNAPSHOT_FROM_THE_FUTURE,
+      problems.add(
+          ProblemCode.SNAPSHOT_FROM_THE_FUTURE,
           snapshot,
           "snapshot %s was made at %s, which is to come".formatted(name(snapshot), created),
           List.of(advisor.look("timedatectl")));
     } else if (age.compareTo(classic ? CLASSIC_SNAPSHOT_AGE : THIN_SNAPSHOT_AGE) > 0
         && state != Health.State.INVALID
         && state != Health.State.FAILED) {
-      symptoms.add(
-          Trouble.SNAPSHOT_OLD,
+      problems.add(
+          ProblemCode.SNAPSHOT_OLD,
           snapshot,
           !classic,
           "snapshot %s is %d days old".formatted(name(snapshot), age.toDays()),
@@ -135,8 +136,8 @@ record InventoryChecks(Advisor advisor, Symptoms symptoms) {
 
   private void classicSnapshots(Volume origin, List<Volume> snapshots) {
     if (snapshots.size() > SnapshotAdmission.CLASSIC_PER_ORIGIN) {
-      symptoms.add(
-          Trouble.TOO_MANY_CLASSIC_SNAPSHOTS,
+      problems.add(
+          ProblemCode.TOO_MANY_CLASSIC_SNAPSHOTS,
           origin,
           "%s has %d classic snapshots".formatted(name(origin), snapshots.size()),
           remove(
@@ -149,8 +150,8 @@ record InventoryChecks(Advisor advisor, Symptoms symptoms) {
         && usage.ratio() >= WANTS_TO_GROW
         && origin.active()
         && !snapshots.isEmpty()) {
-      symptoms.add(
-          Trouble.EXTENSION_BLOCKED,
+      problems.add(
+          ProblemCode.EXTENSION_BLOCKED,
           origin,
           "%s is %s full and cannot be extended while it is active and has classic snapshots"
               .formatted(name(origin), Words.percent(usage.ratio())),
@@ -158,7 +159,7 @@ record InventoryChecks(Advisor advisor, Symptoms symptoms) {
     }
   }
 
-  private List<Advice> remove(Stream<Volume> volumes) {
+  private List<Remedy> remove(Stream<Volume> volumes) {
     return volumes.flatMap(volume -> advisor.remove(volume).stream()).toList();
   }
 

@@ -1,6 +1,7 @@
 package io.lumeo.doctor;
 
-import io.lumeo.alerts.Severity;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.Severity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -30,7 +31,7 @@ public record NagiosAnswer(int exit, List<String> lines) {
     lines.add(head(examination, findings) + " | " + performance(examination));
     findings.stream()
         .skip(1)
-        .map(finding -> plain("%s: %s".formatted(finding.severity(), finding.problem())))
+        .map(finding -> plain("%s: %s".formatted(finding.severity(), TextReport.headline(finding))))
         .forEach(lines::add);
     return new NagiosAnswer(exit(findings), lines);
   }
@@ -40,21 +41,25 @@ public record NagiosAnswer(int exit, List<String> lines) {
     return new NagiosAnswer(UNKNOWN, List.of(plain("%s UNKNOWN: %s".formatted(NAME, reason))));
   }
 
-  private static int exit(List<Finding> findings) {
+  private static int exit(List<Problem> findings) {
     if (findings.isEmpty()) {
       return 0;
     }
     return findings.getFirst().severity() == Severity.CRITICAL ? 2 : 1;
   }
 
-  private static String head(Examination examination, List<Finding> findings) {
+  private static String head(Examination examination, List<Problem> findings) {
     if (findings.isEmpty()) {
       return plain("%s OK: %s".formatted(NAME, TextReport.summary(examination)));
     }
     var worst = findings.getFirst();
     return plain(
         "%s %s: %s (%s)"
-            .formatted(NAME, worst.severity(), worst.problem(), TextReport.summary(examination)));
+            .formatted(
+                NAME,
+                worst.severity(),
+                TextReport.headline(worst),
+                TextReport.summary(examination)));
   }
 
   private static String performance(Examination examination) {

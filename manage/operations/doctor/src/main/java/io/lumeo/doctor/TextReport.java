@@ -1,10 +1,14 @@
 package io.lumeo.doctor;
 
-import io.lumeo.alerts.Severity;
-import io.lumeo.storage.Advice;
+import static io.lumeo.alerts.Words.oneLine;
+
+import io.lumeo.alerts.AlertText;
+import io.lumeo.alerts.Rules;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.Severity;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// An examination as text: worst first, each finding with its consequence and fix.
@@ -20,27 +24,37 @@ public final class TextReport {
   private static final int WIDTH = 100;
   private static final String INDENT = "    ";
 
-  private static final Pattern ENDS_IN_COMMAND = Pattern.compile("(.+:) ([a-z][\\w-]* .*[^.])");
-
   private TextReport() {}
 
   /// The lines, without ends of line.
   public static List<String> lines(Examination examination) {
     var lines = new ArrayList<String>();
     for (var finding : examination.findings()) {
-      lines.add("%-8s  %s  %s".formatted(finding.level(), finding.subject(), finding.problem()));
-      wrap(finding.consequence()).forEach(line -> lines.add(INDENT + line));
-      for (var advice : finding.advice()) {
-        if (advice.kind() == Advice.Kind.MANUAL) {
-          manual(advice.line()).forEach(line -> lines.add(INDENT + line));
-        } else {
-          lines.add(INDENT + "$ " + advice.line());
-        }
+      lines.add("%-8s  %s  %s".formatted(level(finding), finding.subject(), headline(finding)));
+      wrap(consequence(finding)).forEach(line -> lines.add(INDENT + line));
+      for (var advice : finding.remedies()) {
+        step(advice).forEach(line -> lines.add(INDENT + line));
       }
       lines.add("");
     }
     lines.add(summary(examination));
     return lines;
+  }
+
+  /// `CRITICAL`, `WARNING` or `NOTE`.
+  public static String level(Problem problem) {
+    return problem.severity() == Severity.INFO ? "NOTE" : problem.severity().name();
+  }
+
+  /// What is wrong, with its figures.
+  public static String headline(Problem problem) {
+    return oneLine(Rules.of(problem.code()).isChecked() ? problem.detail() : problem.title());
+  }
+
+  /// The consequence, and the cause unless the [#headline] gives it.
+  public static String consequence(Problem problem) {
+    var rule = Rules.of(problem.code());
+    return rule.meaning() + (rule.isChecked() ? "" : oneLine(AlertText.why(problem)));
   }
 
   /// `1 critical, 2 warnings, 0 notes`.
@@ -59,11 +73,15 @@ public final class TextReport {
   }
 
   /// A command at the end gets a line of its own: wrapped, it could not be pasted.
-  private static List<String> manual(String step) {
-    var parts = ENDS_IN_COMMAND.matcher(step);
-    return parts.matches()
-        ? Stream.concat(wrap(parts.group(1)).stream(), Stream.of("$ " + parts.group(2))).toList()
-        : wrap(step);
+  private static List<String> step(Remedy remedy) {
+    if (!remedy.endsWithCommand()) {
+      return wrap(remedy.text());
+    }
+    var sentence = remedy.instruction().replace(Remedy.COMMAND, "").strip();
+    var command = "$ " + oneLine(remedy.withInstruction(Remedy.COMMAND).line());
+    return sentence.isEmpty()
+        ? List.of(command)
+        : Stream.concat(wrap(sentence).stream(), Stream.of(command)).toList();
   }
 
   private static List<String> wrap(String sentence) {

@@ -1,27 +1,29 @@
 package io.lumeo.doctor;
 
-import static io.lumeo.alerts.Severity.CRITICAL;
-import static io.lumeo.alerts.Severity.INFO;
-import static io.lumeo.alerts.Severity.WARNING;
 import static io.lumeo.doctor.SampleHost.GIB;
 import static io.lumeo.doctor.SampleHost.MIB;
 import static io.lumeo.doctor.SampleHost.NOW;
 import static io.lumeo.doctor.SampleHost.fileSystem;
 import static io.lumeo.doctor.SampleHost.made;
 import static io.lumeo.doctor.SampleHost.with;
+import static io.lumeo.problem.Severity.CRITICAL;
+import static io.lumeo.problem.Severity.INFO;
+import static io.lumeo.problem.Severity.WARNING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rules;
-import io.lumeo.alerts.Severity;
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.HostShell;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Records;
-import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
@@ -47,7 +49,7 @@ class DoctorTest {
   /// @param problem a part of what must be said
   /// @param commands exactly the changes that must be proposed
   record Row(
-      Trouble trouble,
+      ProblemCode code,
       Severity severity,
       String subject,
       Ill ill,
@@ -55,18 +57,18 @@ class DoctorTest {
       List<String> commands) {
     @Override
     public String toString() {
-      return trouble.code() + ": " + problem;
+      return code.id() + ": " + problem;
     }
   }
 
   private static Row row(
-      Trouble trouble,
+      ProblemCode code,
       Severity severity,
       String subject,
       Ill ill,
       String problem,
       String... commands) {
-    return new Row(trouble, severity, subject, ill, problem, List.of(commands));
+    return new Row(code, severity, subject, ill, problem, List.of(commands));
   }
 
   @Test
@@ -80,28 +82,27 @@ class DoctorTest {
     var host = new SampleHost();
     row.ill().make(host);
     var found =
-        host.examine().findings().stream()
-            .filter(finding -> finding.trouble() == row.trouble())
-            .toList();
+        host.examine().findings().stream().filter(finding -> finding.code() == row.code()).toList();
     assertThat(found).hasSize(1);
     var finding = found.getFirst();
     assertThat(finding.severity()).isEqualTo(row.severity());
     assertThat(finding.subject()).isEqualTo(row.subject());
-    assertThat(finding.problem() + finding.consequence()).contains(row.problem());
-    assertThat(finding.consequence()).isNotBlank();
+    assertThat(TextReport.headline(finding) + TextReport.consequence(finding))
+        .contains(row.problem());
+    assertThat(TextReport.consequence(finding)).isNotBlank();
     assertThat(SampleHost.changes(finding)).isEqualTo(row.commands());
   }
 
   @ParameterizedTest
   @EnumSource(names = {"POOL_FAILED", "POOL_READ_ONLY", "POOL_NEEDS_CHECK", "VOLUME_FAILED"})
-  void whyLvmHasFailedIsLookedUpInTheKernelsLog(Trouble trouble) {
+  void whyLvmHasFailedIsLookedUpInTheKernelsLog(ProblemCode code) {
     var host = new SampleHost();
-    rows().filter(row -> row.trouble() == trouble).findFirst().orElseThrow().ill().make(host);
+    rows().filter(row -> row.code() == code).findFirst().orElseThrow().ill().make(host);
 
     assertThat(host.examine().findings())
-        .filteredOn(finding -> finding.trouble() == trouble)
-        .flatMap(Finding::advice)
-        .containsOnlyOnce(Advice.look("dmesg | grep -i -e device-mapper -e error"));
+        .filteredOn(finding -> finding.code() == code)
+        .flatMap(Problem::remedies)
+        .containsOnlyOnce(Remedy.look("dmesg | grep -i -e device-mapper -e error"));
   }
 
   @Test
@@ -113,27 +114,28 @@ class DoctorTest {
           row.ill().make(host);
           return host.examine(Rules.defaults(), shell).findings();
         })
-        .flatMap(Finding::advice)
-        .filteredOn(advice -> advice.kind() == Advice.Kind.LOOK)
-        .map(Advice::text)
+        .flatMap(Problem::remedies)
+        .filteredOn(advice -> advice.kind() == Remedy.Kind.LOOK && !advice.action().isBuiltIn())
+        .map(Remedy::text)
         .anyMatch(command -> command.startsWith("ssh db1 'pvs -o+pv_missing"))
-        .allMatch(command -> command.startsWith("ssh db1 ") || command.startsWith("lumeo "));
+        .allMatch(command -> command.startsWith("ssh db1 "));
   }
 
   @Test
   void whatIsToBeExtendedDoesNotDependOnTheNameOfThePool() {
     var host = new SampleHost().poolData(0.75).pool(it -> Records.with(it, "name", "metadata0"));
     assertThat(host.examine().findings())
-        .filteredOn(finding -> finding.trouble() == Trouble.SNAPSHOTS_REFUSED)
+        .filteredOn(finding -> finding.code() == ProblemCode.SNAPSHOTS_REFUSED)
         .flatMap(SampleHost::changes)
-        .containsExactly("lumeo pool extend vg/metadata0 --data 48G");
+        .containsExactly("extend-pool-data vg/metadata0 48G");
   }
 
   @Test
   void aCommandAtTheEndOfASentenceIsNotWrapped() {
-    var command = "lumeo cluster recover-files --config /" + "long".repeat(30);
-    var advice = List.of(Advice.manual("Get them back: " + command));
-    var finding = new Finding(WARNING, Trouble.RESTORE_UNFINISHED, "c", "kept", "So.", advice);
+    var command = "recover-files --config /" + "long".repeat(30);
+    var advice =
+        List.of(RemedyAction.RUN_PROGRAM.of(command).withInstruction("Get them back: {command}"));
+    var finding = Problem.of(ProblemCode.RESTORE_UNFINISHED, "c", "kept").withRemedies(advice);
     assertThat(TextReport.lines(new Examination("c", Instant.EPOCH, List.of(finding), List.of())))
         .map(String::strip)
         .containsSequence("Get them back:", "$ " + command);
@@ -141,8 +143,8 @@ class DoctorTest {
 
   @Test
   void everyTroubleHasALine() {
-    assertThat(rows().map(Row::trouble))
-        .containsAll(EnumSet.range(Trouble.POOL_FAILED, Trouble.TOOL_WARNING));
+    assertThat(rows().map(Row::code))
+        .containsAll(EnumSet.range(ProblemCode.POOL_FAILED, ProblemCode.TOOL_WARNING));
   }
 
   static Stream<Row> rows() {
@@ -152,42 +154,42 @@ class DoctorTest {
   private static Stream<Row> pools() {
     return Stream.of(
         row(
-            Trouble.POOL_FAILED,
+            ProblemCode.POOL_FAILED,
             CRITICAL,
             "vg/pool",
             host ->
                 host.poolHealth(Health.State.FAILED, "given up; run `lvconvert --repair vg/pool`"),
             "given up",
-            "lumeo lvm pool repair vg/pool"),
+            "repair-lvm-pool vg/pool"),
         row(
-            Trouble.POOL_READ_ONLY,
+            ProblemCode.POOL_READ_ONLY,
             CRITICAL,
             "vg/pool",
             host -> host.poolMetadata(0.97).poolHealth(Health.State.READ_ONLY, "takes no writes"),
             "takes no writes",
-            "lumeo pool extend vg/pool --metadata 256M"),
+            "extend-pool-metadata vg/pool 256M"),
         row(
-            Trouble.POOL_NEEDS_CHECK,
+            ProblemCode.POOL_NEEDS_CHECK,
             CRITICAL,
             "vg/pool",
             host -> host.needsCheck().poolHealth(Health.State.READ_ONLY, "needs a check"),
             "needs a check"),
         row(
-            Trouble.POOL_OUT_OF_SPACE,
+            ProblemCode.POOL_OUT_OF_SPACE,
             CRITICAL,
             "vg/pool",
             host -> host.poolHealth(Health.State.OUT_OF_SPACE, "out of data space"),
             "out of data space",
-            "lumeo pool extend vg/pool --data 48G"),
+            "extend-pool-data vg/pool 48G"),
         row(
-            Trouble.POOL_NEEDS_CHECK,
+            ProblemCode.POOL_NEEDS_CHECK,
             CRITICAL,
             "vg/pool",
             host ->
                 host.needsCheck().poolHealth(Health.State.DEGRADED, "the metadata need a check"),
             "need a check"),
         row(
-            Trouble.VOLUME_DEGRADED,
+            ProblemCode.VOLUME_DEGRADED,
             WARNING,
             "vg/pool",
             host ->
@@ -195,134 +197,134 @@ class DoctorTest {
                     Health.State.DEGRADED, "a device is missing; run `lvconvert --repair vg/pool`"),
             "a device is missing"),
         row(
-            Trouble.POOL_INACTIVE,
+            ProblemCode.POOL_INACTIVE,
             INFO,
             "vg/pool",
             host -> host.poolHealth(Health.State.UNKNOWN, "inactive; `lvchange -ay vg/pool` shows"),
             "inactive"),
         row(
-            Trouble.TRANSACTION_ID_MISMATCH,
+            ProblemCode.TRANSACTION_ID_MISMATCH,
             CRITICAL,
             "vg/pool",
             host -> host.transactions(3, 5),
             "at transaction 5 and LVM's metadata at 3"),
         row(
-            Trouble.POOL_DATA_FULL,
+            ProblemCode.POOL_DATA_FULL,
             WARNING,
             "vg/pool",
             host -> host.poolData(0.80),
             "80 % full",
-            "lumeo pool extend vg/pool --data 50416M"),
+            "extend-pool-data vg/pool 50416M"),
         row(
-            Trouble.POOL_DATA_FULL,
+            ProblemCode.POOL_DATA_FULL,
             CRITICAL,
             "vg/pool",
             host -> host.poolData(0.95),
             "95 % full",
-            "lumeo pool extend vg/pool --data 59868M"),
+            "extend-pool-data vg/pool 59868M"),
         row(
-            Trouble.POOL_METADATA_FULL,
+            ProblemCode.POOL_METADATA_FULL,
             WARNING,
             "vg/pool",
             host -> host.poolMetadata(0.70),
             "Metadata of thin pool vg/pool on here is 70 % full",
-            "lumeo pool extend vg/pool --metadata 256M"),
+            "extend-pool-metadata vg/pool 256M"),
         row(
-            Trouble.POOL_METADATA_FULL,
+            ProblemCode.POOL_METADATA_FULL,
             CRITICAL,
             "vg/pool",
             host -> host.poolMetadata(0.90),
             "Metadata of thin pool vg/pool on here is 90 % full",
-            "lumeo pool extend vg/pool --metadata 256M"),
+            "extend-pool-metadata vg/pool 256M"),
         row(
-            Trouble.POOL_METADATA_FILLS_FIRST,
+            ProblemCode.POOL_METADATA_FILLS_FIRST,
             WARNING,
             "vg/pool",
             host -> host.poolMetadata(0.50),
             "suffice for only",
-            "lumeo pool extend vg/pool --metadata 256M"),
+            "extend-pool-metadata vg/pool 256M"),
         row(
-            Trouble.SNAPSHOTS_REFUSED,
+            ProblemCode.SNAPSHOTS_REFUSED,
             WARNING,
             "vg/pool",
             host -> host.poolData(0.75),
             "over 70 %",
-            "lumeo pool extend vg/pool --data 48G"),
+            "extend-pool-data vg/pool 48G"),
         row(
-            Trouble.SNAPSHOTS_REFUSED,
+            ProblemCode.SNAPSHOTS_REFUSED,
             WARNING,
             "vg/pool",
             host -> host.poolMetadata(0.75),
             "metadata is 75 % full",
-            "lumeo pool extend vg/pool --metadata 256M"),
+            "extend-pool-metadata vg/pool 256M"),
         row(
-            Trouble.POOL_NOT_EXTENDED,
+            ProblemCode.POOL_NOT_EXTENDED,
             WARNING,
             "vg/pool",
             host -> host.poolData(0.75),
             "75 % full and LVM should have extended it at 70 %",
-            "lumeo pool extend vg/pool --data 48G"),
+            "extend-pool-data vg/pool 48G"),
         row(
-            Trouble.POOL_NOT_WATCHED,
+            ProblemCode.POOL_NOT_WATCHED,
             WARNING,
             "vg/pool",
             host -> host.poolExtendsItself(new Pool.SelfExtension(70, 20, false, null)),
             "LVM will not do it",
-            "lumeo lvm maintain monitor vg/pool"),
+            "maintain-lvm monitor vg/pool"),
         row(
-            Trouble.MONITOR_NOT_RUNNING,
+            ProblemCode.MONITOR_NOT_RUNNING,
             WARNING,
             "here",
             host -> host.watching(true, false, 100),
             "dmeventd does not run"),
         row(
-            Trouble.MONITOR_NOT_RUNNING,
+            ProblemCode.MONITOR_NOT_RUNNING,
             WARNING,
             "here",
             host -> host.watching(false, true, 70),
             "activation/monitoring is 0"),
         row(
-            Trouble.GROUP_CANNOT_EXTEND,
+            ProblemCode.GROUP_CANNOT_EXTEND,
             WARNING,
             "vg",
             host -> host.groupFree(2 * GIB),
             "has free only 25 % of what its next extension needs"),
         row(
-            Trouble.POOL_OVER_PROVISIONED,
+            ProblemCode.POOL_OVER_PROVISIONED,
             WARNING,
             "vg/pool",
             host ->
                 host.poolExtendsItself(null)
                     .volume(SampleHost.volume("more", Volume.Kind.THIN, "P", 30 * GIB)),
             "has 40 GiB and has promised 60 GiB",
-            "lumeo pool set vg/pool --auto-extend-at 70 --auto-extend-by 20"),
+            "set-auto-extend vg/pool 70 20"),
         row(
-            Trouble.POOL_OVER_PROVISIONED,
+            ProblemCode.POOL_OVER_PROVISIONED,
             INFO,
             "vg/pool",
             host -> host.volume(SampleHost.volume("more", Volume.Kind.THIN, "P", 90 * GIB)),
             "has promised 120 GiB to its volumes, and with all of its group it has 80 GiB"),
         row(
-            Trouble.NO_METADATA_SPARE,
+            ProblemCode.NO_METADATA_SPARE,
             WARNING,
             "vg/pool",
             host -> host.groupFacts(0),
             "has no spare"),
         row(
-            Trouble.NO_METADATA_SPARE,
+            ProblemCode.NO_METADATA_SPARE,
             WARNING,
             "vg/pool",
             host -> host.groupFacts(64 * MIB),
             "the spare of group vg has 64 MiB and the metadata of pool vg/pool 128 MiB"),
         row(
-            Trouble.DISCARDS_IGNORED,
+            ProblemCode.DISCARDS_IGNORED,
             INFO,
             "vg/pool",
             host -> host.discards("ignore", false),
             "ignores discards",
-            "lumeo pool set vg/pool --discard passdown"),
+            "set-discards vg/pool passdown"),
         row(
-            Trouble.METADATA_SNAPSHOT_HELD,
+            ProblemCode.METADATA_SNAPSHOT_HELD,
             INFO,
             "vg/pool",
             host -> host.discards("passdown", true),
@@ -332,7 +334,7 @@ class DoctorTest {
   private static Stream<Row> snapshots() {
     return Stream.of(
         row(
-            Trouble.SNAPSHOT_INVALID,
+            ProblemCode.SNAPSHOT_INVALID,
             CRITICAL,
             "vg/old",
             host ->
@@ -340,81 +342,81 @@ class DoctorTest {
                     .change("old", v -> with(v, new Health(Health.State.INVALID, "overflowed"))),
             "overflowed"),
         row(
-            Trouble.SNAPSHOT_FULL,
+            ProblemCode.SNAPSHOT_FULL,
             WARNING,
             "vg/old",
             host -> host.classic("old", 0.70),
             "used 70 % of its store",
-            "lumeo lvm snapshot extend vg/old 1232M"),
+            "extend-snapshot-store vg/old 1232M"),
         row(
-            Trouble.SNAPSHOT_FULL,
+            ProblemCode.SNAPSHOT_FULL,
             CRITICAL,
             "vg/old",
             host -> host.classic("old", 0.95),
             "used 95 %",
-            "lumeo lvm snapshot extend vg/old 1500M"),
+            "extend-snapshot-store vg/old 1500M"),
         row(
-            Trouble.SNAPSHOT_NOT_EXTENDED,
+            ProblemCode.SNAPSHOT_NOT_EXTENDED,
             INFO,
             "vg/old",
             host -> host.classic("old", 0.20).watching(true, true, 100),
             "snapshot_autoextend_threshold is 100",
-            "lumeo lvm snapshot extend vg/old 10284M"),
+            "extend-snapshot-store vg/old 10284M"),
         row(
-            Trouble.SNAPSHOT_NOT_EXTENDED,
+            ProblemCode.SNAPSHOT_NOT_EXTENDED,
             INFO,
             "vg/old",
             host -> host.classic("old", 0.20).lvm.set("old", "seg_monitor", "not monitored"),
             "dmeventd was not told to watch it",
-            "lumeo lvm maintain monitor vg/old"),
+            "maintain-lvm monitor vg/old"),
         row(
-            Trouble.CLASSIC_SNAPSHOT_OF_THIN,
+            ProblemCode.CLASSIC_SNAPSHOT_OF_THIN,
             WARNING,
             "vg/thick",
             host -> host.volume(SampleHost.classicOf("data", "thick", 0.1, 1)),
             "a classic snapshot of the thin volume vg/data"),
         row(
-            Trouble.AMBIGUOUS_AT_BOOT,
+            ProblemCode.AMBIGUOUS_AT_BOOT,
             WARNING,
             "vg/root",
             host -> host.lvm.ambiguousAtBoot("root", "LABEL=root in /etc/fstab"),
             "LABEL=root in /etc/fstab matches both vg/root and a snapshot"),
         row(
-            Trouble.TOO_MANY_CLASSIC_SNAPSHOTS,
+            ProblemCode.TOO_MANY_CLASSIC_SNAPSHOTS,
             WARNING,
             "vg/root",
             host -> host.classic("a", 0.1).classic("b", 0.1).classic("c", 0.1),
             "has 3 classic snapshots"),
         row(
-            Trouble.SNAPSHOT_OLD,
+            ProblemCode.SNAPSHOT_OLD,
             WARNING,
             "vg/old",
             host -> host.volume(SampleHost.classicOf("root", "old", 0.1, 20)),
             "20 days old"),
         row(
-            Trouble.SNAPSHOT_OLD,
+            ProblemCode.SNAPSHOT_OLD,
             INFO,
             "vg/night",
             host ->
                 host.change(
                     "night", v -> made(with(v, "lumeo.managed"), NOW.minus(Duration.ofDays(401)))),
             "401 days old",
-            "lumeo snapshot delete vg/night --keep-for 7d"),
+            "trash-snapshot vg/night 7d"),
         row(
-            Trouble.SNAPSHOT_FROM_THE_FUTURE,
+            ProblemCode.SNAPSHOT_FROM_THE_FUTURE,
             WARNING,
             "vg/night",
             host -> host.change("night", v -> made(v, NOW.plus(Duration.ofDays(1)))),
             "which is to come"),
         row(
-            Trouble.MERGE_WAITING,
+            ProblemCode.MERGE_WAITING,
             WARNING,
             "vg/night",
             host -> host.lvm.set("night", "lv_name", "[night]").set("night", "lv_merging", 1),
             "is to be merged into vg/data, and is not yet",
-            "lumeo lvm volume activate vg/data"),
+            "activate-volume vg/data"),
         row(
-            Trouble.MERGE_FAILED,
+            ProblemCode.MERGE_FAILED,
             CRITICAL,
             "vg/night",
             host ->
@@ -427,21 +429,21 @@ class DoctorTest {
   private static Stream<Row> volumes() {
     return Stream.of(
         row(
-            Trouble.VOLUME_FAILED,
+            ProblemCode.VOLUME_FAILED,
             CRITICAL,
             "vg/root",
             host ->
                 host.change("root", v -> with(v, new Health(Health.State.FAILED, "device gone"))),
             "device gone"),
         row(
-            Trouble.VOLUME_FAILED,
+            ProblemCode.VOLUME_FAILED,
             CRITICAL,
             "vg/root",
             host ->
                 host.change("root", v -> with(v, new Health(Health.State.READ_ONLY, "no writes"))),
             "no writes"),
         row(
-            Trouble.VOLUME_DEGRADED,
+            ProblemCode.VOLUME_DEGRADED,
             WARNING,
             "vg/root",
             host ->
@@ -455,7 +457,7 @@ class DoctorTest {
                                 "a copy lags; `lvchange --refresh vg/root`"))),
             "a copy lags"),
         row(
-            Trouble.VOLUME_SUSPENDED,
+            ProblemCode.VOLUME_SUSPENDED,
             CRITICAL,
             "vg/my-root",
             host ->
@@ -464,47 +466,47 @@ class DoctorTest {
                     .set("my-root", "lv_suspended", 1),
             "is suspended"),
         row(
-            Trouble.ACTIVATION_SKIPPED,
+            ProblemCode.ACTIVATION_SKIPPED,
             WARNING,
             "vg/data",
             host -> host.lvm.set("data", "lv_skip_activation", 1),
             "marked to be skipped",
-            "lumeo lvm maintain autoactivate vg/data"),
+            "maintain-lvm autoactivate vg/data"),
         row(
-            Trouble.SIGNATURES_AMBIGUOUS,
+            ProblemCode.SIGNATURES_AMBIGUOUS,
             WARNING,
             "vg/data",
             host -> host.lvm.content("data", null, false, true),
             "signatures of several"),
         row(
-            Trouble.MOUNTED_READ_ONLY,
+            ProblemCode.MOUNTED_READ_ONLY,
             INFO,
             "vg/data",
             host -> host.lvm.content("data", null, true, false),
             "mounted read-only at /srv/data"),
         row(
-            Trouble.FILE_SYSTEM_BEHIND,
+            ProblemCode.FILE_SYSTEM_BEHIND,
             WARNING,
             "vg/data",
             host -> host.lvm.content("data", 20 * GIB, false, false),
             "has 30 GiB and its ext4 file system only 20 GiB",
-            "lumeo volume resize vg/data"),
+            "resize-volume vg/data"),
         row(
-            Trouble.FILE_SYSTEM_FULL,
+            ProblemCode.FILE_SYSTEM_FULL,
             WARNING,
             "vg/root",
             host -> host.change("root", v -> with(v, fileSystem("ext4", "/", 0.91))),
             "File system / on here has only 9 % left",
-            "lumeo volume resize vg/root 12G"),
+            "resize-volume vg/root 12G"),
         row(
-            Trouble.FILE_SYSTEM_FULL,
+            ProblemCode.FILE_SYSTEM_FULL,
             CRITICAL,
             "vg/data",
             host -> host.change("data", v -> with(v, fileSystem("xfs", "/srv/data", 0.99))),
             "only 1 % left",
-            "lumeo volume resize vg/data 36G"),
+            "resize-volume vg/data 36G"),
         row(
-            Trouble.EXTENSION_BLOCKED,
+            ProblemCode.EXTENSION_BLOCKED,
             WARNING,
             "vg/root",
             host ->
@@ -512,7 +514,7 @@ class DoctorTest {
                     .change("root", v -> with(v, fileSystem("ext4", "/", 0.75))),
             "75 % full and cannot be extended while it is active and has classic snapshots"),
         row(
-            Trouble.TRASH_EXPIRED,
+            ProblemCode.TRASH_EXPIRED,
             INFO,
             "vg/night",
             host ->
@@ -520,15 +522,15 @@ class DoctorTest {
                     "night",
                     v -> with(v, "lumeo.trash-until=" + NOW.minusSeconds(60).getEpochSecond())),
             "past its time, which was 2026-11-27T01:59:00Z",
-            "lumeo trash purge vg/night"),
+            "purge-from-trash vg/night"),
         row(
-            Trouble.INSPECTION_LEFT,
+            ProblemCode.INSPECTION_LEFT,
             INFO,
             "vg/night",
             host -> host.change("night", v -> with(v, "lumeo.verify")),
             "the clone of an inspection"),
         row(
-            Trouble.REPAIR_COPY_KEPT,
+            ProblemCode.REPAIR_COPY_KEPT,
             INFO,
             "vg/pool_meta0",
             host -> host.volume(SampleHost.volume("pool_meta0", Volume.Kind.THICK, "G", MIB)),
@@ -538,7 +540,7 @@ class DoctorTest {
   private static Stream<Row> groups() {
     return Stream.of(
         row(
-            Trouble.DEVICE_MISSING,
+            ProblemCode.DEVICE_MISSING,
             CRITICAL,
             "vg",
             host ->
@@ -558,7 +560,7 @@ class DoctorTest {
                         g.capabilities())),
             "misses 1 of its devices"),
         row(
-            Trouble.GROUP_NOT_USABLE,
+            ProblemCode.GROUP_NOT_USABLE,
             INFO,
             "vg",
             host ->
@@ -578,20 +580,20 @@ class DoctorTest {
                         g.capabilities())),
             "exported"),
         row(
-            Trouble.GROUP_FULL,
+            ProblemCode.GROUP_FULL,
             WARNING,
             "vg",
             host -> host.groupFree(0).device("/dev/sdb", "", GIB, GIB, GIB, true, false),
             "no extent free",
-            "lumeo lvm group extend vg /dev/sdb"),
+            "add-device vg /dev/sdb"),
         row(
-            Trouble.GROUP_NAME_TOO_LONG,
+            ProblemCode.GROUP_NAME_TOO_LONG,
             WARNING,
             "g".repeat(90),
             host -> host.groupNamed("g".repeat(90)),
             "leaves no room"),
         row(
-            Trouble.GROUP_METADATA_FULL,
+            ProblemCode.GROUP_METADATA_FULL,
             WARNING,
             "vg",
             host ->
@@ -611,33 +613,33 @@ class DoctorTest {
                         g.capabilities())),
             "90 %"),
         row(
-            Trouble.BACKUPS_OFF,
+            ProblemCode.BACKUPS_OFF,
             WARNING,
             "here",
             host -> host.lvm.backups(false, 0, 0),
             "backup/backup is 0"),
         row(
-            Trouble.BACKUP_OUTDATED,
+            ProblemCode.BACKUP_OUTDATED,
             WARNING,
             "vg",
             host -> host.lvm.backups(true, 5, 0),
             "at sequence 5 and the group at 7",
-            "lumeo lvm maintain backup vg"),
+            "maintain-lvm backup vg"),
         row(
-            Trouble.BACKUP_OUTDATED,
+            ProblemCode.BACKUP_OUTDATED,
             WARNING,
             "vg",
             host -> host.lvm.backups(true, 0, 0),
             "there is no backup of the metadata of group vg in /etc/lvm/backup",
-            "lumeo lvm maintain backup vg"),
+            "maintain-lvm backup vg"),
         row(
-            Trouble.ARCHIVE_CROWDED,
+            ProblemCode.ARCHIVE_CROWDED,
             INFO,
             "/etc/lvm/archive",
             host -> host.lvm.backups(true, 7, 5001),
             "5001 files"),
         row(
-            Trouble.MOVE_UNFINISHED,
+            ProblemCode.MOVE_UNFINISHED,
             WARNING,
             "vg",
             host -> host.groupFacts(128 * MIB, "pvmove0"),
@@ -647,62 +649,62 @@ class DoctorTest {
   private static Stream<Row> devices() {
     return Stream.of(
         row(
-            Trouble.DEVICE_DUPLICATE,
+            ProblemCode.DEVICE_DUPLICATE,
             CRITICAL,
             "/dev/sdc",
             host -> host.warning("WARNING: Not using device /dev/sdc for PV a-b."),
             "the same physical volume as another"),
         row(
-            Trouble.DEVICE_GROWN,
+            ProblemCode.DEVICE_GROWN,
             INFO,
             "/dev/sdc",
             host -> host.device("/dev/sdc", "vg", GIB, 0, 2 * GIB, true, false),
             "has 2 GiB and LVM uses 1 GiB",
-            "lumeo lvm maintain resize vg"),
+            "maintain-lvm resize vg"),
         row(
-            Trouble.DEVICE_NOT_ALLOCATABLE,
+            ProblemCode.DEVICE_NOT_ALLOCATABLE,
             INFO,
             "/dev/sdc",
             host -> host.device("/dev/sdc", "vg", GIB, GIB, GIB, false, false),
             "1 GiB of group vg are free on /dev/sdc"),
         row(
-            Trouble.DEVICE_OFFLINE,
+            ProblemCode.DEVICE_OFFLINE,
             CRITICAL,
             "/dev/lower",
             host -> host.lvm.fault("OFFLINE"),
             "below physical volume /dev/sda"),
         row(
-            Trouble.DEVICE_READ_ONLY,
+            ProblemCode.DEVICE_READ_ONLY,
             CRITICAL,
             "/dev/lower",
             host -> host.lvm.fault("READ_ONLY"),
             "below physical volume /dev/sda"),
         row(
-            Trouble.DEVICE_FILE_DELETED,
+            ProblemCode.DEVICE_FILE_DELETED,
             CRITICAL,
             "/dev/lower",
             host -> host.lvm.fault("FILE_DELETED"),
             "below physical volume /dev/sda"),
         row(
-            Trouble.ARRAY_DEGRADED,
+            ProblemCode.ARRAY_DEGRADED,
             WARNING,
             "/dev/lower",
             host -> host.lvm.fault("ARRAY_DEGRADED"),
             "below physical volume /dev/sda"),
         row(
-            Trouble.PATH_FAILED,
+            ProblemCode.PATH_FAILED,
             WARNING,
             "/dev/lower",
             host -> host.lvm.fault("PATH_FAILED"),
             "below physical volume /dev/sda"),
         row(
-            Trouble.DEVICE_SHRUNK,
+            ProblemCode.DEVICE_SHRUNK,
             CRITICAL,
             "/dev/sda",
             host -> host.warning("Device /dev/sda has size of 8 sectors which is smaller than"),
             "has shrunk to"),
         row(
-            Trouble.DEVICE_MISMATCH,
+            ProblemCode.DEVICE_MISMATCH,
             CRITICAL,
             "vg/root",
             host ->
@@ -710,50 +712,50 @@ class DoctorTest {
                     "Device mismatch detected for vg/root which is accessing /dev/sdb instead of /dev/sda."),
             "runs on /dev/sdb"),
         row(
-            Trouble.DEVICE_ORPHANED,
+            ProblemCode.DEVICE_ORPHANED,
             CRITICAL,
             "/dev/sdb",
             host -> host.warning("PV /dev/sdb is marked in use but no VG was found using it."),
             "not found"),
         row(
-            Trouble.GROUP_METADATA_DAMAGED,
+            ProblemCode.GROUP_METADATA_DAMAGED,
             CRITICAL,
             "/dev/sdb",
             host -> host.warning("Checksum error on /dev/sdb at offset 4608."),
             "damaged"),
         row(
-            Trouble.GROUP_METADATA_STALE,
+            ProblemCode.GROUP_METADATA_STALE,
             WARNING,
             "/dev/sda",
             host -> host.warning("PV /dev/sda in VG vg is using an old PV header"),
             "not up to date",
-            "lumeo lvm maintain metadata vg"),
+            "maintain-lvm metadata vg"),
         row(
-            Trouble.DEVICE_RETURNED,
+            ProblemCode.DEVICE_RETURNED,
             WARNING,
             "/dev/sda",
             host -> host.warning("VG vg was missing PV /dev/sda a-b."),
             "is back"),
         row(
-            Trouble.DEVICE_RETURNED,
+            ProblemCode.DEVICE_RETURNED,
             WARNING,
             "/dev/sdb",
             host -> host.warning("outdated PV /dev/sdb seqno 2 has been removed"),
             "taken out"),
         row(
-            Trouble.GROUP_NAME_DUPLICATE,
+            ProblemCode.GROUP_NAME_DUPLICATE,
             WARNING,
             "vg",
             host -> host.warning("VG name vg is used by VGs a and b."),
             "several"),
         row(
-            Trouble.DEVICES_FILE_STALE,
+            ProblemCode.DEVICES_FILE_STALE,
             WARNING,
             "/dev/sdb",
             host -> host.warning("Devices file PVID a last seen on /dev/sdb not found."),
             "devices file"),
         row(
-            Trouble.TOOL_WARNING,
+            ProblemCode.TOOL_WARNING,
             WARNING,
             "here",
             host -> host.warning("WARNING: something\u001b[31m odd"),
@@ -767,17 +769,18 @@ class DoctorTest {
             .poolExtendsItself(new Pool.SelfExtension(70, 20, false, null))
             .watching(true, false, 100);
     assertThat(host.examine().findings())
-        .extracting(Finding::trouble)
-        .contains(Trouble.MONITOR_NOT_RUNNING)
-        .doesNotContain(Trouble.POOL_NOT_WATCHED);
+        .extracting(Problem::code)
+        .contains(ProblemCode.MONITOR_NOT_RUNNING)
+        .doesNotContain(ProblemCode.POOL_NOT_WATCHED);
   }
 
   @Test
   void theConfiguredThresholdsHold() {
-    var early = Rules.of(Trouble.POOL_DATA_FULL).withSteps(List.of(new Rule.Step(CRITICAL, 0.2)));
+    var early =
+        Rules.of(ProblemCode.POOL_DATA_FULL).withSteps(List.of(new Rule.Step(CRITICAL, 0.2)));
     assertThat(new SampleHost().examine(List.of(early)).findings())
-        .extracting(Finding::trouble, Finding::severity)
-        .containsExactly(tuple(Trouble.POOL_DATA_FULL, CRITICAL));
+        .extracting(Problem::code, Problem::severity)
+        .containsExactly(tuple(ProblemCode.POOL_DATA_FULL, CRITICAL));
   }
 
   @Test
@@ -790,9 +793,10 @@ class DoctorTest {
             .poolMetadata(0.99)
             .discards("ignore", false);
     assertThat(host.examine().findings())
-        .extracting(Finding::trouble)
-        .startsWith(Trouble.POOL_METADATA_FULL, Trouble.POOL_DATA_FULL, Trouble.SNAPSHOT_FULL)
-        .endsWith(Trouble.DISCARDS_IGNORED, Trouble.TOOL_WARNING);
+        .extracting(Problem::code)
+        .startsWith(
+            ProblemCode.POOL_METADATA_FULL, ProblemCode.POOL_DATA_FULL, ProblemCode.SNAPSHOT_FULL)
+        .endsWith(ProblemCode.DISCARDS_IGNORED, ProblemCode.TOOL_WARNING);
   }
 
   @Test
@@ -817,8 +821,8 @@ class DoctorTest {
                     exported,
                     g.capabilities()));
     assertThat(host.examine().findings())
-        .extracting(Finding::trouble)
-        .containsExactly(Trouble.GROUP_NOT_USABLE);
+        .extracting(Problem::code)
+        .containsExactly(ProblemCode.GROUP_NOT_USABLE);
   }
 
   @Test
@@ -858,7 +862,7 @@ class DoctorTest {
     var lvm = new SampleHost().lvm;
     var advisor = SampleHost.accepting(withoutPool);
     assertThat(Doctor.examine(lvm.diagnose(advisor), advisor, Rules.defaults()).findings())
-        .extracting(Finding::trouble, Finding::severity)
-        .containsExactly(tuple(Trouble.GROUP_FULL, INFO));
+        .extracting(Problem::code, Problem::severity)
+        .containsExactly(tuple(ProblemCode.GROUP_FULL, INFO));
   }
 }

@@ -2,9 +2,10 @@ package io.lumeo.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Trouble;
 import io.lumeo.testing.SampleTraits;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -106,12 +107,11 @@ class NagiosAnswerTest {
         SampleHost.examine(
             new Inventory("own", SampleHost.NOW, List.of(own), List.of(), List.of(), List.of()));
     assertThat(examined.findings())
-        .extracting(Finding::trouble)
-        .containsExactly(Trouble.POOL_METADATA_FULL, Trouble.POOL_DATA_FULL);
+        .extracting(Problem::code)
+        .containsExactly(ProblemCode.POOL_METADATA_FULL, ProblemCode.POOL_DATA_FULL);
     assertThat(examined.findings())
         .flatExtracting(SampleHost::changes)
-        .containsExactly(
-            "lumeo pool extend mine --metadata 256M", "lumeo pool extend mine --data 51883M");
+        .containsExactly("extend-pool-metadata mine 256M", "extend-pool-data mine 51883M");
     assertThat(examined.gauges())
         .extracting(Gauge::label)
         .containsExactly("mine data", "mine metadata");

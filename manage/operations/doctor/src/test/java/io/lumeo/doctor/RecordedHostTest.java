@@ -4,15 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.alerts.Rules;
-import io.lumeo.alerts.Severity;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.LvmSystem;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Trouble;
 import io.lumeo.testing.ManyVolumes;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.Transcript;
@@ -42,19 +43,19 @@ class RecordedHostTest {
             command -> recorded.answer(command).orElseGet(() -> backups(command)));
     var examined = examine(system(host));
     assertThat(examined.findings())
-        .extracting(Finding::severity, Finding::trouble, Finding::subject)
+        .extracting(Problem::severity, Problem::code, Problem::subject)
         .contains(
-            tuple(Severity.CRITICAL, Trouble.DEVICE_MISSING, "half"),
-            tuple(Severity.CRITICAL, Trouble.VOLUME_FAILED, "half/across"),
-            tuple(Severity.CRITICAL, Trouble.SNAPSHOT_INVALID, "main/over-snap"),
-            tuple(Severity.WARNING, Trouble.POOL_OVER_PROVISIONED, "main/pool"),
-            tuple(Severity.WARNING, Trouble.FILE_SYSTEM_BEHIND, "main/grown"),
-            tuple(Severity.WARNING, Trouble.BACKUP_OUTDATED, "wide"),
-            tuple(Severity.INFO, Trouble.SNAPSHOT_NOT_EXTENDED, "main/before-upgrade"));
+            tuple(Severity.CRITICAL, ProblemCode.DEVICE_MISSING, "half"),
+            tuple(Severity.CRITICAL, ProblemCode.VOLUME_FAILED, "half/across"),
+            tuple(Severity.CRITICAL, ProblemCode.SNAPSHOT_INVALID, "main/over-snap"),
+            tuple(Severity.WARNING, ProblemCode.POOL_OVER_PROVISIONED, "main/pool"),
+            tuple(Severity.WARNING, ProblemCode.FILE_SYSTEM_BEHIND, "main/grown"),
+            tuple(Severity.WARNING, ProblemCode.BACKUP_OUTDATED, "wide"),
+            tuple(Severity.INFO, ProblemCode.SNAPSHOT_NOT_EXTENDED, "main/before-upgrade"));
     assertThat(examined.findings())
-        .filteredOn(finding -> finding.trouble() == Trouble.FILE_SYSTEM_BEHIND)
+        .filteredOn(finding -> finding.code() == ProblemCode.FILE_SYSTEM_BEHIND)
         .flatExtracting(SampleHost::changes)
-        .containsExactly("lumeo volume resize main/grown");
+        .containsExactly("resize-volume main/grown");
     assertThat(NagiosAnswer.of(examined).exit()).isEqualTo(2);
     assertThat(folder).as("nothing is written").isEmptyDirectory();
   }
@@ -76,10 +77,12 @@ class RecordedHostTest {
   void twoHundredVolumesAreWell() throws StorageFailure {
     var examined = examine(system(new ManyVolumes(200)));
     assertThat(examined.findings())
-        .extracting(Finding::trouble)
+        .extracting(Problem::code)
         .as("but for a spare and a backup, of which that host says nothing")
         .containsExactly(
-            Trouble.NO_METADATA_SPARE, Trouble.NO_METADATA_SPARE, Trouble.BACKUP_OUTDATED);
+            ProblemCode.NO_METADATA_SPARE,
+            ProblemCode.NO_METADATA_SPARE,
+            ProblemCode.BACKUP_OUTDATED);
     assertThat(examined.gauges()).hasSize(4);
   }
 

@@ -4,7 +4,8 @@ import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rules;
 import io.lumeo.lvm.LvmTraits;
 import io.lumeo.lvm.SampleReport;
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.FileSystem;
@@ -402,10 +403,10 @@ final class SampleHost {
   }
 
   /// The commands of a finding that change something.
-  static List<String> changes(Finding finding) {
-    return finding.advice().stream()
-        .filter(advice -> advice.kind() == Advice.Kind.CHANGE)
-        .map(Advice::text)
+  static List<String> changes(Problem finding) {
+    return finding.remedies().stream()
+        .filter(advice -> advice.kind() == Remedy.Kind.CHANGE)
+        .map(Remedy::text)
         .toList();
   }
 }

@@ -15,7 +15,7 @@ class TextReportTest {
             CRITICAL  vg/pool  Metadata of thin pool vg/pool on here is 90 % full
                 When it is full, the whole pool turns read-only and needs a repair, however much data space is
                 free.
-                $ lumeo pool extend vg/pool --metadata 256M
+                $ extend-pool-metadata vg/pool 256M
 
             1 critical, 0 warnings, 0 notes\
             """);

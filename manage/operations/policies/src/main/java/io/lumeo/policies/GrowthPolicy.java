@@ -168,7 +168,7 @@ public final class GrowthPolicy {
         || facts.health().state() == Health.State.READ_ONLY) {
       return new Blocked(
           0,
-          "%s takes no changes: %s".formatted(name, facts.health().problem()),
+          "%s takes no changes: %s".formatted(name, facts.health().reason()),
           List.of("repair it first: see the handbook for its state"));
     }
     var self = facts.selfExtension();

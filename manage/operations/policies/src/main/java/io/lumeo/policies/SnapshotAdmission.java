@@ -29,7 +29,7 @@ public final class SnapshotAdmission {
   public static Admission thin(Pool pool) {
     if (blocksChanges(pool.health())) {
       return new Refused(
-          "pool %s takes no new snapshot: %s".formatted(pool.name(), pool.health().problem()),
+          "pool %s takes no new snapshot: %s".formatted(pool.name(), pool.health().reason()),
           List.of("bring the pool back to writing first"));
     }
     var limits = pool.traits().snapshotLimits();

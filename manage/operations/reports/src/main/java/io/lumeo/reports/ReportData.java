@@ -1,6 +1,6 @@
 package io.lumeo.reports;
 
-import io.lumeo.alerts.Severity;
+import io.lumeo.problem.Severity;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.Comparator;

@@ -3,9 +3,9 @@ package io.lumeo.reports;
 import static io.lumeo.reports.ReportPage.Text.name;
 import static io.lumeo.reports.ReportPage.Text.plain;
 
-import io.lumeo.alerts.Severity;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.Thresholds;
+import io.lumeo.problem.Severity;
 import io.lumeo.reports.ReportPage.Chart;
 import io.lumeo.reports.ReportPage.Figure;
 import io.lumeo.reports.ReportPage.Style;
@@ -281,7 +281,7 @@ final class ReportLayout {
       return;
     }
     page.heading(2, "What was measured");
-    remark("What lumeo tune found, on scratch volumes of the same disks.");
+    remark("What tuning found, on scratch volumes of the same disks.");
     table(
         List.of("Study", "Machine", "With", "Found", "When"),
         data.measured(),
@@ -383,7 +383,7 @@ final class ReportLayout {
             .toLowerCase(Locale.ROOT)
             .replace('_', ' ');
     return new Text(
-        health.reason().isEmpty() ? word : word + ": " + health.problem(),
+        health.message().isEmpty() ? word : word + ": " + health.reason(),
         status == Status.OK && !health.isOk() ? Style.WARN : Style.of(status));
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.reports;
 
 import io.lumeo.alerts.Notice;
-import io.lumeo.alerts.Severity;
+import io.lumeo.problem.Severity;
 import java.time.Instant;
 import java.util.List;
 

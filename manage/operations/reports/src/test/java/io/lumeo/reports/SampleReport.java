@@ -1,7 +1,7 @@
 package io.lumeo.reports;
 
-import io.lumeo.alerts.Severity;
 import io.lumeo.alerts.StatusBoard;
+import io.lumeo.problem.Severity;
 import io.lumeo.reports.Growth.Band;
 import io.lumeo.reports.Growth.Full;
 import io.lumeo.reports.Growth.Point;

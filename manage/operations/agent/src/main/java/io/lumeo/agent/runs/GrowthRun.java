@@ -1,14 +1,13 @@
 package io.lumeo.agent.runs;
 
-import static io.lumeo.agent.Trouble.Kind.AUTOEXTEND_MISCONFIGURED;
-import static io.lumeo.agent.Trouble.Kind.EXTENSION_FAILED;
-import static io.lumeo.agent.Trouble.Kind.GROUP_CANNOT_EXTEND;
-import static io.lumeo.agent.Trouble.Kind.SELF_EXTENSION_BEYOND_LIMIT;
+import static io.lumeo.problem.ProblemCode.EXTENSION_FAILED;
+import static io.lumeo.problem.ProblemCode.GROUP_CANNOT_EXTEND;
+import static io.lumeo.problem.ProblemCode.POOL_NOT_WATCHED;
+import static io.lumeo.problem.ProblemCode.SELF_EXTENSION_BEYOND_LIMIT;
 
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.RunContext;
-import io.lumeo.agent.Trouble;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
@@ -16,6 +15,7 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.GrowthSettings;
 import io.lumeo.policies.GrowthDecision;
 import io.lumeo.policies.GrowthTarget;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -45,13 +45,9 @@ public final class GrowthRun {
 
   private static final String DELEGATE = "grow.delegate";
 
-  /// The trouble kinds of growth.
-  private static final Set<Trouble.Kind> TROUBLES =
-      Set.of(
-          EXTENSION_FAILED,
-          GROUP_CANNOT_EXTEND,
-          AUTOEXTEND_MISCONFIGURED,
-          SELF_EXTENSION_BEYOND_LIMIT);
+  /// The problem kinds of growth.
+  private static final Set<ProblemCode> CODES =
+      Set.of(EXTENSION_FAILED, GROUP_CANNOT_EXTEND, POOL_NOT_WATCHED, SELF_EXTENSION_BEYOND_LIMIT);
 
   private final RunContext context;
   private final Backoff backoff;
@@ -98,7 +94,7 @@ public final class GrowthRun {
     }
     // A snapshot that could not be extended has been deleted, or a rule taken away.
     var names = items.stream().map(GrowthItem::name).collect(Collectors.toSet());
-    context.state().troubles().forgetGone(context.name(), TROUBLES, names);
+    context.state().problems().forgetGone(context.name(), CODES, names);
     return report;
   }
 
@@ -167,11 +163,11 @@ public final class GrowthRun {
   private void carryOut(GrowthItem item, GrowthDecision decision) throws IOException {
     switch (decision) {
       case GrowthDecision.Nothing _ -> {
-        context.resolve(AUTOEXTEND_MISCONFIGURED, item.name());
+        context.resolve(POOL_NOT_WATCHED, item.name());
         context.resolve(SELF_EXTENSION_BEYOND_LIMIT, item.name());
         backoff.succeeded(item.name());
         recorded.reset(item.name());
-        context.trouble(GROUP_CANNOT_EXTEND, item.name(), whyNoRoom(item));
+        context.report(GROUP_CANNOT_EXTEND, item.name(), whyNoRoom(item));
         finishFileSystem(item);
         if (!halfGrown.contains(item.name())) {
           context.resolve(EXTENSION_FAILED, item.name());
@@ -206,11 +202,11 @@ public final class GrowthRun {
     }
   }
 
-  /// Makes a change, reports a failure as a trouble, and returns whether it succeeded.
+  /// Makes a change, reports a failure as a problem, and returns whether it succeeded.
   private boolean act(GrowthItem item, Change change, String reason) throws IOException {
     var result = attempt(item, item.verb(), change, reason);
     var failure = result.isGood() ? null : "%s; %s".formatted(reason, result.words());
-    context.trouble(EXTENSION_FAILED, item.name(), failure);
+    context.report(EXTENSION_FAILED, item.name(), failure);
     return result.isGood();
   }
 
@@ -250,7 +246,7 @@ public final class GrowthRun {
     forbidden += blocked.missingBytes() == 0 ? 1 : 0;
     var help = blocked.help();
     var reason = blocked.reason() + (help.isEmpty() ? "" : "; " + String.join(", or ", help));
-    context.trouble(EXTENSION_FAILED, item.name(), reason);
+    context.report(EXTENSION_FAILED, item.name(), reason);
     refuse(item, reason);
     report.add(item.name(), new ActionResult.Refused(reason));
   }
@@ -281,8 +277,8 @@ public final class GrowthRun {
     if (told.wasAcquiredAt(item.uuid(), now)) {
       return; // what is known of its pool is from before it was told
     }
-    context.trouble(AUTOEXTEND_MISCONFIGURED, item.name(), why(delegated, delegated.warnings()));
-    context.trouble(SELF_EXTENSION_BEYOND_LIMIT, item.name(), why(delegated, delegated.beyond()));
+    context.report(POOL_NOT_WATCHED, item.name(), why(delegated, delegated.warnings()));
+    context.report(SELF_EXTENSION_BEYOND_LIMIT, item.name(), why(delegated, delegated.beyond()));
     var wrong =
         why(
             delegated,
@@ -301,11 +297,10 @@ public final class GrowthRun {
             .formatted(rule.stepPercent(), rule.thresholdPercent());
     var result = attempt(item, DELEGATE, new Change.SetSelfExtension(item.uuid(), rule), reason);
     if (result.isGood()) {
-      context.resolve(AUTOEXTEND_MISCONFIGURED, item.name());
+      context.resolve(POOL_NOT_WATCHED, item.name());
     } else {
       told.reset(item.uuid()); // it is told again after the backoff
-      context.trouble(
-          AUTOEXTEND_MISCONFIGURED, item.name(), why(delegated, List.of(result.words())));
+      context.report(POOL_NOT_WATCHED, item.name(), why(delegated, List.of(result.words())));
     }
   }
 
@@ -343,7 +338,7 @@ public final class GrowthRun {
         halfGrown.remove(item.name());
       }
     } catch (StorageFailure failure) {
-      context.trouble(
+      context.report(
           EXTENSION_FAILED, item.name(), "%s, and %s".formatted(reason, failure.getMessage()));
     }
   }

@@ -6,6 +6,7 @@ import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.MigrationSettings;
 import io.lumeo.configuration.PolicySettings;
 import io.lumeo.configuration.Selector;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
@@ -54,8 +55,10 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
         var host = bringing.sourceHost(configuration);
         var system = host.location().directory().map(Address::systemOf).orElse(host.name());
         throw new StorageFailure.Refused(
-            "the migration that brought %s here is not finished; finish it first: lumeo migration finish %s"
-                .formatted(volume.name(), Words.quoted(system + ":" + bringing.id())));
+            "the migration that brought %s here is not finished".formatted(volume.name()),
+            RemedyAction.FINISH_MIGRATION
+                .of(system + ":" + bringing.id())
+                .withInstruction("finish it first: {command}"));
       }
     }
   }

@@ -12,6 +12,7 @@ import io.lumeo.copies.Copied;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
@@ -190,8 +191,12 @@ public record MigrationRun(
     }
     var left = new ArrayList<>(delete(context.host(), one -> isOf(migration.id(), one)));
     left.add(
-        "%s; delete the copies later: lumeo snapshot prune %s:%s"
-            .formatted(failure.getMessage(), migration.targetSystem(), migration.copies().id()));
+        "%s; delete the copies later: %s"
+            .formatted(
+                failure.getMessage(),
+                RemedyAction.PRUNE_SNAPSHOTS
+                    .of("%s:%s".formatted(migration.targetSystem(), migration.copies().id()))
+                    .command()));
     return left;
   }
 

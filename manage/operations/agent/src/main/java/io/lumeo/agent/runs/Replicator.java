@@ -7,13 +7,13 @@ import io.lumeo.agent.Intent;
 import io.lumeo.agent.PlanRecovery;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.Task;
-import io.lumeo.agent.Trouble;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.CopySettings;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.PolicySettings;
 import io.lumeo.policies.Retention;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
@@ -100,7 +100,7 @@ public final class Replicator {
         }
       }
     }
-    context.state().troubles().forgetGone(context.name(), Set.of(Trouble.Kind.COPY_FAILED), wanted);
+    context.state().problems().forgetGone(context.name(), Set.of(ProblemCode.COPY_FAILED), wanted);
     return next;
   }
 
@@ -424,7 +424,7 @@ public final class Replicator {
                   "%s is a classic snapshot, and only thin ones can be copied: leave its volume out of this policy"
                       .formatted(here.nameOf(classic))));
       var reason = reasons.isEmpty() ? null : String.join("; ", reasons);
-      context.trouble(Trouble.Kind.COPY_FAILED, copies.id(), reason);
+      context.report(ProblemCode.COPY_FAILED, copies.id(), reason);
     }
   }
 }

@@ -1,12 +1,12 @@
 package io.lumeo.agent.runs;
 
-import static io.lumeo.agent.Trouble.Kind.CLEAN_UP_FAILED;
-import static io.lumeo.agent.Trouble.Kind.SNAPSHOT_FAILED;
+import static io.lumeo.problem.ProblemCode.SNAPSHOT_CLEAN_UP_FAILED;
+import static io.lumeo.problem.ProblemCode.SNAPSHOT_RUN_FAILED;
 
+import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
-import io.lumeo.agent.Trouble;
 import io.lumeo.policies.RunPlanner;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
@@ -80,19 +80,19 @@ public final class SnapshotScheduler {
     return next;
   }
 
-  /// Clears the troubles of paused or removed policies, which nobody could resolve.
+  /// Clears the problems of paused or removed policies, which nobody could resolve.
   private void forgetTroublesOfOthers(List<ResolvedPolicy> policies) {
     var objects = new HashSet<String>();
     for (var policy : policies) {
-      objects.add(Trouble.trashOf(policy.id()));
+      objects.add(ProblemStore.trashOf(policy.id()));
       if (policy.settings().enabled()) {
         objects.add(policy.id());
       }
     }
     context
         .state()
-        .troubles()
-        .forgetGone(context.name(), Set.of(SNAPSHOT_FAILED, CLEAN_UP_FAILED), objects);
+        .problems()
+        .forgetGone(context.name(), Set.of(SNAPSHOT_RUN_FAILED, SNAPSHOT_CLEAN_UP_FAILED), objects);
   }
 
   /// Purging is irreversible, so it needs a trusted clock.
@@ -121,7 +121,8 @@ public final class SnapshotScheduler {
       }
     }
     for (var policy : policies) {
-      context.trouble(CLEAN_UP_FAILED, Trouble.trashOf(policy.id()), stuck.get(policy.id()));
+      context.report(
+          SNAPSHOT_CLEAN_UP_FAILED, ProblemStore.trashOf(policy.id()), stuck.get(policy.id()));
     }
   }
 
@@ -215,8 +216,8 @@ public final class SnapshotScheduler {
   private void end(RunRecord run, RunRecord.Result result, String detail) {
     released.remove(run);
     context.end(run, result, detail);
-    context.trouble(
-        SNAPSHOT_FAILED, run.task().id(), result == RunRecord.Result.DONE ? null : detail);
+    context.report(
+        SNAPSHOT_RUN_FAILED, run.task().id(), result == RunRecord.Result.DONE ? null : detail);
   }
 
   /// Reads a fresh inventory only if the last one shows something to delete.
@@ -231,7 +232,7 @@ public final class SnapshotScheduler {
         RetentionRun.plan(policy, seen, context.inspected(), now, context.clockMoved().get());
     if (plan.deletions().isEmpty() && RetentionRun.modified(policy, seen).isEmpty()) {
       retainedAt.put(policy.id(), now);
-      context.resolve(CLEAN_UP_FAILED, policy.id());
+      context.resolve(SNAPSHOT_CLEAN_UP_FAILED, policy.id());
     } else {
       retain(policy);
     }
@@ -247,6 +248,6 @@ public final class SnapshotScheduler {
       context.history().add(task, context.name(), began, report.endedAt(context.now()));
     }
     var isDone = report.result() == RunRecord.Result.DONE;
-    context.trouble(CLEAN_UP_FAILED, policy.id(), isDone ? null : report.detail());
+    context.report(SNAPSHOT_CLEAN_UP_FAILED, policy.id(), isDone ? null : report.detail());
   }
 }

@@ -5,11 +5,11 @@ import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.Observations;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rule.Step;
-import io.lumeo.alerts.Severity;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.MonitorSettings;
 import io.lumeo.configuration.Selector;
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
@@ -69,7 +69,7 @@ final class AlertMapping {
   private static Rule withLimits(
       Rule rule, Configuration configuration, List<Inventory> inventories) {
     var monitors = configuration.monitors();
-    return switch (rule.trouble()) {
+    return switch (rule.code()) {
       case IOPS_DROPPED -> ofVolumes(rule, Limits::iopsDrop, monitors, inventories);
       case LATENCY_HIGH -> ofVolumes(rule, Limits::latencySeconds, monitors, inventories);
       case VERIFICATION_OLD -> ofVerifications(rule, configuration);

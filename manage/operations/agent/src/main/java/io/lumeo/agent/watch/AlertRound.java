@@ -4,7 +4,6 @@ import io.lumeo.agent.AgentState;
 import io.lumeo.agent.PendingChange;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.Trouble;
 import io.lumeo.alerts.Alerting;
 import io.lumeo.alerts.Metric;
 import io.lumeo.alerts.MetricsPage;
@@ -14,6 +13,7 @@ import io.lumeo.alerts.SecretSource;
 import io.lumeo.audit.Verification;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Inventory;
@@ -149,7 +149,7 @@ final class AlertRound implements PeriodicJob {
               host,
               inputs.forecasts().outlook(host.host()),
               inputs.baselines(),
-              state.troubles().of(host.host()),
+              state.problems().of(host.host()),
               current.growth(),
               now));
     }
@@ -159,7 +159,7 @@ final class AlertRound implements PeriodicJob {
       }
       seen.addAll(
           policies.of(
-              host.name(), inventories.get(host.name()), state.troubles().of(host.name()), now));
+              host.name(), inventories.get(host.name()), state.problems().of(host.name()), now));
     }
     seen.addAll(policies.selections(current.hosts()));
     var hosts = current.hosts().stream().map(HostSettings::name).toList();
@@ -177,7 +177,7 @@ final class AlertRound implements PeriodicJob {
     return isAuditLogAltered
         || alerting.isStateBehind()
         || hosts.stream()
-            .flatMap(host -> state.troubles().of(host).stream())
-            .anyMatch(trouble -> trouble.kind() == Trouble.Kind.RECORD_FAILED);
+            .flatMap(host -> state.problems().of(host).stream())
+            .anyMatch(problem -> problem.code() == ProblemCode.RECORD_BROKEN);
   }
 }

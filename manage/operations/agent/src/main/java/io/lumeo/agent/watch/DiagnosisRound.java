@@ -11,11 +11,12 @@ import io.lumeo.alerts.Status;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.doctor.Doctor;
 import io.lumeo.policies.GrowthRule;
+import io.lumeo.problem.Severity;
+import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Symptom;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
 import java.time.Instant;
@@ -117,7 +118,7 @@ final class DiagnosisRound implements PeriodicJob {
     try {
       var seen = diagnose(host);
       var before = found.put(host.name(), seen);
-      if (!troubles(before == null ? List.of() : before).containsAll(troubles(seen))) {
+      if (!problems(before == null ? List.of() : before).containsAll(problems(seen))) {
         due.put(host.name(), now.plus(AGAIN));
       }
     } catch (StorageFailure failure) {
@@ -135,14 +136,14 @@ final class DiagnosisRound implements PeriodicJob {
     var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, current));
     var inventory = diagnosis.inventory();
     var extended = extended(inventory);
-    return Observations.ofSymptoms(
-        inventory,
-        Doctor.symptoms(diagnosis, host.advisor(inventory, current)).stream()
-            .filter(symptom ->
-                !extended.contains(symptom.subject())
-                    || !Doctor.isCuredByGrowth(
-                        symptom.trouble(), symptom.degree() == Symptom.Degree.MILD))
-            .toList());
+    var checks = Doctor.withCommonChecks(diagnosis, host.advisor(inventory, current));
+    var uncured =
+        checks.problems().stream()
+            .filter(problem ->
+                !extended.contains(problem.subjectId())
+                    || !Doctor.isCuredByGrowth(problem.code(), problem.severity() == Severity.INFO))
+            .toList();
+    return Observations.ofChecks(new CheckResult(inventory, uncured, checks.exemptions()));
   }
 
   /// The uuids of what this agent extends.
@@ -155,7 +156,7 @@ final class DiagnosisRound implements PeriodicJob {
         .collect(Collectors.toSet());
   }
 
-  private static Set<Map<String, String>> troubles(List<Observation> seen) {
+  private static Set<Map<String, String>> problems(List<Observation> seen) {
     return seen.stream().map(Observation::labels).collect(Collectors.toSet());
   }
 }

@@ -10,7 +10,6 @@ import static io.lumeo.alerts.Observations.labels;
 import static io.lumeo.alerts.Observations.with;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.Trouble;
 import io.lumeo.alerts.Metric;
 import io.lumeo.alerts.Observation;
 import io.lumeo.alerts.Observations;
@@ -21,6 +20,8 @@ import io.lumeo.forecasts.PerformanceRule.IopsFall;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.WhatIf;
 import io.lumeo.policies.MetadataNeed;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
@@ -39,7 +40,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Converts one host's status, measurements, forecasts and troubles to alert observations. Pure.
+/// Converts one host's status, measurements, forecasts and problems to alert observations. Pure.
 final class HostObservations {
   private static final IopsFall IOPS = IopsFall.standard();
   private static final double NEVER = Double.POSITIVE_INFINITY;
@@ -64,13 +65,13 @@ final class HostObservations {
   }
 
   /// @param outlook its forecast, if any yet
-  /// @param troubles what the agent could not do there, or found wrong
+  /// @param problems what the agent could not do there, or found wrong
   /// @param growth the configured rules
   static List<Observation> of(
       HostStatus host,
       Optional<HostForecast> outlook,
       Baselines baselines,
-      List<Trouble> troubles,
+      List<Problem> problems,
       List<GrowthSettings> growth,
       Instant now) {
     if (!(host.look() instanceof PollResult.Seen look)) {
@@ -82,7 +83,7 @@ final class HostObservations {
     reading.bursts(host.burns());
     outlook.ifPresent(reading::forecast);
     reading.loads(host, baselines);
-    reading.troubles(troubles);
+    reading.problems(problems);
     return List.copyOf(reading.seen);
   }
 
@@ -222,51 +223,51 @@ final class HostObservations {
     }
   }
 
-  private void troubles(List<Trouble> troubles) {
+  private void problems(List<Problem> problems) {
     var host = Map.of("host", inventory.system());
-    var unfinished = troubles.stream().filter(any -> any.kind() == Trouble.Kind.PLAN_UNFINISHED);
+    var unfinished = problems.stream().filter(any -> any.code() == ProblemCode.PLAN_UNFINISHED);
     see("", Metric.UNFINISHED_PLANS, host, (double) unfinished.count());
-    for (var trouble : troubles) {
+    for (var problem : problems) {
       // The object is `vg0/pool0`, or a part of it: `vg0/pool0 metadata`.
-      var name = trouble.object().split(" ", 2)[0];
+      var name = problem.subject().split(" ", 2)[0];
       var pool =
           inventory.pools().stream()
-              .filter(any -> isAbout(trouble, inventory.nameOf(any)))
+              .filter(any -> isAbout(problem, inventory.nameOf(any)))
               .findFirst();
-      switch (trouble.kind()) {
+      switch (problem.code()) {
         case EXTENSION_FAILED -> {
           var subject = pool.map(Pool::uuid).or(() -> inventory.volume(name).map(Volume::uuid));
           flag(
               Metric.EXTENSION_FAILED,
               subject.orElse(""),
-              with(host, "target", trouble.object()),
-              trouble);
+              with(host, "target", problem.subject()),
+              problem);
         }
-        case AUTOEXTEND_MISCONFIGURED ->
+        case POOL_NOT_WATCHED ->
             pool.ifPresent(it ->
                 flag(
                     Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED,
                     it.uuid(),
                     labels(inventory, it),
-                    trouble));
+                    problem));
         case SELF_EXTENSION_BEYOND_LIMIT ->
             pool.ifPresent(it ->
                 flag(
                     Metric.THIN_POOL_EXTENSION_OVER_LIMIT,
                     it.uuid(),
                     labels(inventory, it),
-                    trouble));
+                    problem));
         default -> {} // figures or the policies' observations show the others
       }
     }
   }
 
-  private static boolean isAbout(Trouble trouble, String name) {
-    return (trouble.object() + " ").startsWith(name + " ");
+  private static boolean isAbout(Problem problem, String name) {
+    return (problem.subject() + " ").startsWith(name + " ");
   }
 
-  private void flag(Metric metric, String uuid, Map<String, String> labels, Trouble trouble) {
-    seen.add(metric.of(labels, 1).about(uuid).because(trouble.reason()));
+  private void flag(Metric metric, String uuid, Map<String, String> labels, Problem problem) {
+    seen.add(metric.of(labels, 1).about(uuid).because(problem.detail()));
   }
 
   private void see(String uuid, Metric metric, Map<String, String> labels, double value) {

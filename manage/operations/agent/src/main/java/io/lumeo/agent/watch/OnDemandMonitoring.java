@@ -2,8 +2,8 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.PollResult;
+import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.Troubles;
 import io.lumeo.alerts.AlertStore;
 import io.lumeo.alerts.Channel;
 import io.lumeo.alerts.ChannelContext;
@@ -170,7 +170,7 @@ public record OnDemandMonitoring(
             database,
             AuditIndex.view(database)::find,
             RunHistory.view(database),
-            Troubles.view(database),
+            ProblemStore.view(database),
             Samples.openToRead(database),
             this::watched,
             host -> forecast(host, now),

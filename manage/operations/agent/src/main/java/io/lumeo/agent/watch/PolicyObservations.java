@@ -2,10 +2,10 @@ package io.lumeo.agent.watch;
 
 import static io.lumeo.alerts.Observations.seconds;
 
+import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
-import io.lumeo.agent.Trouble;
 import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.alerts.Metric;
@@ -15,6 +15,8 @@ import io.lumeo.configuration.CopySettings;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.PolicySettings;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Volume;
@@ -147,12 +149,12 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
 
   /// The same as observations.
   ///
-  /// @param troubles of the host
+  /// @param problems of the host
   List<Observation> of(
-      String host, @Nullable Inventory inventory, List<Trouble> troubles, Instant now) {
+      String host, @Nullable Inventory inventory, List<Problem> problems, Instant now) {
     var seen = new ArrayList<Observation>();
     for (var standing : standings(host, inventory, now)) {
-      seen.addAll(of(host, standing, troubles, now));
+      seen.addAll(of(host, standing, problems, now));
     }
     if (inventory != null) {
       for (var left : RetentionRun.leftBehind(inventory, ids()).entrySet()) {
@@ -164,7 +166,7 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
   }
 
   private List<Observation> of(
-      String host, Standing standing, List<Trouble> troubles, Instant now) {
+      String host, Standing standing, List<Problem> problems, Instant now) {
     var id = standing.policy().id();
     var labels = Map.of("host", host, "policy", id);
     var seen = new ArrayList<Observation>();
@@ -174,7 +176,7 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
           Metric.POLICY_LAST_SUCCESS_TIMESTAMP_SECONDS.of(labels, seconds(standing.lastSuccess())));
     }
     var failed = runs.lastEnded(Task.snapshot(id), host).filter(run -> !run.succeeded());
-    var why = reason(troubles, Trouble.Kind.SNAPSHOT_FAILED, id).orElse("");
+    var why = reason(problems, ProblemCode.SNAPSHOT_RUN_FAILED, id).orElse("");
     seen.add(Metric.POLICY_FAILED.of(labels, failed.isPresent()).because(why));
     if (standing.policy().verification().isPresent()) {
       var verified = Objects.requireNonNullElse(standing.lastVerified(), standing.begunAt());
@@ -182,12 +184,13 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
       seen.add(Metric.VERIFICATION_FAILED.of(labels, hasFailedToVerify(id, host)));
     }
     seen.add(Metric.POLICY_SNAPSHOTS.of(labels, standing.snapshots()));
-    var uncleaned = reason(troubles, Trouble.Kind.CLEAN_UP_FAILED, id, Trouble.trashOf(id));
+    var uncleaned =
+        reason(problems, ProblemCode.SNAPSHOT_CLEAN_UP_FAILED, id, ProblemStore.trashOf(id));
     seen.add(flag(Metric.CLEANUP_FAILED, labels, uncleaned));
     for (var copies : standing.copies()) {
       var route = Map.of("host", copies.from(), "policy", id, "target", copies.copies().to());
       var upTo = Objects.requireNonNullElse(copies.upTo(), copies.begunAt());
-      var uncopied = reason(troubles, Trouble.Kind.COPY_FAILED, copies.copies().id());
+      var uncopied = reason(problems, ProblemCode.COPY_FAILED, copies.copies().id());
       seen.add(Metric.COPIED_UP_TO_TIMESTAMP_SECONDS.of(route, seconds(upTo)));
       seen.add(flag(Metric.COPY_FAILED, route, uncopied));
     }
@@ -199,12 +202,12 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
     return seen;
   }
 
-  /// The reason of the first trouble of a kind with one of these objects.
+  /// The reason of the first problem of a kind with one of these objects.
   private static Optional<String> reason(
-      List<Trouble> troubles, Trouble.Kind kind, String... objects) {
-    return troubles.stream()
-        .filter(trouble -> trouble.kind() == kind && List.of(objects).contains(trouble.object()))
-        .map(Trouble::reason)
+      List<Problem> problems, ProblemCode kind, String... objects) {
+    return problems.stream()
+        .filter(problem -> problem.code() == kind && List.of(objects).contains(problem.subject()))
+        .map(Problem::detail)
         .findFirst();
   }
 

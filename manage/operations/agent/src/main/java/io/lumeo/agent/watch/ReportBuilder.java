@@ -1,16 +1,14 @@
 package io.lumeo.agent.watch;
 
+import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.TrimGain;
-import io.lumeo.agent.Trouble;
-import io.lumeo.agent.Troubles;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertStore;
 import io.lumeo.alerts.Quantity;
-import io.lumeo.alerts.Severity;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
@@ -27,6 +25,9 @@ import io.lumeo.forecasts.Purchase;
 import io.lumeo.forecasts.Samples;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.TuningResult;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Severity;
 import io.lumeo.reports.CapacityPlan;
 import io.lumeo.reports.Growth;
 import io.lumeo.reports.HostReport;
@@ -85,7 +86,7 @@ final class ReportBuilder {
       Database database,
       Function<AuditQuery, List<AuditRecord>> audit,
       RunHistory runs,
-      Troubles troubles,
+      ProblemStore problems,
       Samples samples,
       Supplier<List<HostStatus>> hosts,
       Function<String, Optional<HostForecast>> outlooks,
@@ -354,8 +355,8 @@ final class ReportBuilder {
   private List<ReportedProblem> concerns(List<String> names) {
     var failed =
         names.stream()
-            .flatMap(host -> sources.troubles().of(host).stream())
-            .filter(trouble -> trouble.kind() == Trouble.Kind.SNAPSHOT_FAILED)
+            .flatMap(host -> sources.problems().of(host).stream())
+            .filter(problem -> problem.code() == ProblemCode.SNAPSHOT_RUN_FAILED)
             .toList();
     var standing =
         AlertStore.view(sources.database()).standing(alerts, now).stream()
@@ -366,23 +367,22 @@ final class ReportBuilder {
     return Stream.concat(standing, failed.stream().map(ReportBuilder::concern)).toList();
   }
 
-  /// The trouble of a run that failed says why, which its alert does not.
-  private static boolean isAlertOf(Trouble run, Alert alert) {
-    return alert.rule().equals("SnapshotRunFailed")
-        && run.host().equals(alert.system())
-        && run.object().equals(alert.labels().get("policy"));
+  /// The problem of a run that failed says why, which its alert does not.
+  private static boolean isAlertOf(Problem run, Alert alert) {
+    return alert.problem().code() == run.code()
+        && run.argument("host").equals(alert.system())
+        && run.subject().equals(alert.labels().get("policy"));
   }
 
-  /// Alerts cover all other troubles.
-  private static ReportedProblem concern(Trouble trouble) {
+  /// Alerts cover all other problems.
+  private static ReportedProblem concern(Problem problem) {
     return new ReportedProblem(
         Severity.WARNING,
-        trouble.host(),
-        "Policy %s on %s did not take all of its snapshots"
-            .formatted(trouble.object(), trouble.host()),
-        trouble.reason(),
+        problem.argument("host"),
+        problem.withArguments(Map.of("policy", problem.subject())).title(),
+        problem.detail(),
         List.of(),
-        trouble.since());
+        ProblemStore.since(problem));
   }
 
   /// The latest ones. Records are read page by page, as a week may have many thousands.

@@ -6,10 +6,10 @@ import io.lumeo.forecasts.Full;
 import io.lumeo.forecasts.FullDate;
 import io.lumeo.forecasts.Outlook;
 import io.lumeo.forecasts.SeriesKey;
-import io.lumeo.storage.Advice;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Usage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,12 +36,12 @@ public record UsageForecast(
     boolean first) {
 
   /// The rule that warns on the way; of what a group can still give none does.
-  private static final Map<Full, Trouble> WARNED_BY =
+  private static final Map<Full, ProblemCode> WARNED_BY =
       Map.of(
-          Full.DATA, Trouble.POOL_DATA_FULL,
-          Full.METADATA, Trouble.POOL_METADATA_FULL,
-          Full.FILE_SYSTEM, Trouble.FILE_SYSTEM_FULL,
-          Full.SNAPSHOT_STORE, Trouble.SNAPSHOT_FULL);
+          Full.DATA, ProblemCode.POOL_DATA_FULL,
+          Full.METADATA, ProblemCode.POOL_METADATA_FULL,
+          Full.FILE_SYSTEM, ProblemCode.FILE_SYSTEM_FULL,
+          Full.SNAPSHOT_STORE, ProblemCode.SNAPSHOT_FULL);
 
   public UsageForecast {
     levels = List.copyOf(levels);
@@ -84,10 +84,10 @@ public record UsageForecast(
   /// What makes room, as commands that the planner has accepted or as sentences.
   ///
   /// @param base for the inventory that this was foreseen from
-  public List<Advice> remedies(Advisor base) {
-    var trouble = WARNED_BY.get(what);
+  public List<Remedy> remedies(Advisor base) {
+    var problem = WARNED_BY.get(what);
     var advisor =
-        trouble == null ? base : base.withUsageLimits(Map.of(trouble, levels.getFirst().share()));
+        problem == null ? base : base.withUsageLimits(Map.of(problem, levels.getFirst().share()));
     var inventory = advisor.inventory();
     var pool = inventory.pool(uuid);
     var volume = inventory.volume(uuid);
@@ -105,7 +105,7 @@ public record UsageForecast(
   private static List<Level> levels(FullDate date, Outlook used, List<Rule> rules) {
     var levels = new ArrayList<Level>();
     rules.stream()
-        .filter(rule -> rule.trouble() == WARNED_BY.get(date.what()))
+        .filter(rule -> rule.code() == WARNED_BY.get(date.what()))
         .flatMap(rule -> rule.steps().stream().map(step -> level(rule, step, date, used)))
         .forEach(levels::add);
     levels.add(new Level("full", 1, date.when()));

@@ -98,7 +98,7 @@ public final class Watch implements Monitoring {
             database,
             state.audit()::find,
             state.runs(),
-            state.troubles(),
+            state.problems(),
             samples,
             monitors::watched,
             forecasts::outlook,

@@ -5,14 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunContext;
-import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Workplace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.GrowthSettings;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.GrowthDecision;
 import io.lumeo.policies.GrowthTarget;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
@@ -90,8 +92,8 @@ class GrowthRunTest {
     return system.inventory().pool("thin").orElseThrow();
   }
 
-  private List<Trouble.Kind> troubles() {
-    return place.troubles().of("host").stream().map(Trouble::kind).toList();
+  private List<ProblemCode> problems() {
+    return place.problems().of("host").stream().map(Problem::code).toList();
   }
 
   private static final String POOLS =
@@ -136,7 +138,7 @@ class GrowthRunTest {
     assertThat(thin().data().sizeBytes()).isEqualTo(20 * GIB);
     grow(POOLS);
     assertThat(growth.isWaiting()).as("for what somebody does on the host").isFalse();
-    assertThat(troubles()).contains(Trouble.Kind.EXTENSION_FAILED);
+    assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
     assertThat(place.results("grow.pool-data"))
         .contains(AuditResult.REFUSED)
         .filteredOn(result -> result == AuditResult.REFUSED)
@@ -144,18 +146,18 @@ class GrowthRunTest {
 
     system.freeData("thin", 15 * GIB);
     grow(POOLS);
-    assertThat(troubles()).isEmpty();
+    assertThat(problems()).isEmpty();
   }
 
   @Test
   void whatIsNoLongerThereIsNoTrouble() throws Exception {
     system.write(home, 9 * GIB);
     grow(POOLS.replace("maximum: 20GiB", "maximum: 10GiB"));
-    assertThat(troubles()).contains(Trouble.Kind.EXTENSION_FAILED);
+    assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
 
     place.configure("");
     growth.run(system.inventory());
-    assertThat(troubles()).isEmpty();
+    assertThat(problems()).isEmpty();
   }
 
   /// The alert advises to leave it to its system: whoever does so must hear that it is over.
@@ -163,10 +165,10 @@ class GrowthRunTest {
   void whatIsLeftToItsSystemIsNoFailureOfOursAnyMore() throws Exception {
     system.write(home, 9 * GIB);
     grow(POOLS.replace("maximum: 20GiB", "maximum: 10GiB"));
-    assertThat(troubles()).contains(Trouble.Kind.EXTENSION_FAILED);
+    assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
 
     grow(DELEGATED);
-    assertThat(troubles()).doesNotContain(Trouble.Kind.EXTENSION_FAILED);
+    assertThat(problems()).doesNotContain(ProblemCode.EXTENSION_FAILED);
   }
 
   @Test
@@ -298,8 +300,8 @@ class GrowthRunTest {
     place.time.pass(Duration.ofHours(1));
     grow(rules);
     assertThat(system.applied()).hasSizeLessThanOrEqualTo(3);
-    assertThat(troubles()).contains(Trouble.Kind.EXTENSION_FAILED);
-    assertThat(place.troubles().of("host").getFirst().reason()).contains("add a device of");
+    assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
+    assertThat(place.problems().of("host").getFirst().detail()).contains("add a device of");
   }
 
   @Test
@@ -313,7 +315,7 @@ class GrowthRunTest {
     grow(POOLS + "    spareDevices: [/dev/used, /dev/spare]\n");
     assertThat(system.inventory().devices()).anyMatch(device -> device.path().equals("/dev/spare"));
     assertThat(thin().data().sizeBytes()).isEqualTo(12 * GIB);
-    assertThat(troubles()).isEmpty();
+    assertThat(problems()).isEmpty();
     assertThat(place.records("grow.pool-data").getFirst().entry().result())
         .isEqualTo(AuditResult.DONE);
 
@@ -321,7 +323,7 @@ class GrowthRunTest {
     place.time.pass(Duration.ofHours(1));
     var blocked = grow(POOLS + "    spareDevices: [/dev/used, /dev/spare]\n");
     assertThat(growth.isWaiting()).as("for room").isTrue();
-    assertThat(place.troubles().of("host").getFirst().reason())
+    assertThat(place.problems().of("host").getFirst().detail())
         .contains(
             "are needed; its spare /dev/used cannot be taken: /dev/used holds something; add a")
         .doesNotContain("/dev/spare");
@@ -343,7 +345,7 @@ class GrowthRunTest {
 
     assertThat(system.applied()).hasSize(2);
     assertThat(system.inventory().pool("vg0").orElseThrow().data().freeBytes()).isEqualTo(GIB);
-    assertThat(troubles()).isEmpty();
+    assertThat(problems()).isEmpty();
   }
 
   /// Else it would be told to grow into what LVM's driver keeps, and its spares be left alone.
@@ -415,7 +417,7 @@ class GrowthRunTest {
 
     grow(POOLS);
 
-    assertThat(troubles()).containsOnly(Trouble.Kind.GROUP_CANNOT_EXTEND);
+    assertThat(problems()).containsOnly(ProblemCode.GROUP_CANNOT_EXTEND);
     system.group("vg1", GIB);
     assertThat(system.applied()).isEmpty();
   }
@@ -445,7 +447,7 @@ class GrowthRunTest {
     assertThat(place.records("grow.delegate").getFirst().entry().reason())
         .contains("which is to extend it by 20 % when it is 80 % full");
     assertThat(grow(DELEGATED).lines()).isEmpty();
-    assertThat(troubles()).isEmpty();
+    assertThat(problems()).isEmpty();
 
     // Somebody else has changed it.
     system.setSelfExtension("thin", new Pool.SelfExtension(70, 30, true, null));
@@ -462,7 +464,7 @@ class GrowthRunTest {
     grow(DELEGATED);
     place.time.pass(Duration.ofMinutes(1));
     grow(DELEGATED);
-    assertThat(troubles()).containsOnly(Trouble.Kind.AUTOEXTEND_MISCONFIGURED);
+    assertThat(problems()).containsOnly(ProblemCode.POOL_NOT_WATCHED);
     assertThat(system.applied()).hasSize(1);
     assertThat(place.results("grow.pool-data")).containsExactly(AuditResult.REFUSED);
 
@@ -471,7 +473,7 @@ class GrowthRunTest {
     assertThat(system.applied()).hasSize(2);
     place.time.pass(Duration.ofSeconds(15));
     grow(DELEGATED);
-    assertThat(troubles()).isEmpty();
+    assertThat(problems()).isEmpty();
   }
 
   @Test
@@ -481,7 +483,7 @@ class GrowthRunTest {
     var inventory = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
     growth.run(inventory);
-    assertThat(troubles()).containsOnly(Trouble.Kind.AUTOEXTEND_MISCONFIGURED);
+    assertThat(problems()).containsOnly(ProblemCode.POOL_NOT_WATCHED);
     assertThat(place.results("grow.delegate")).containsExactly(AuditResult.FAILED);
 
     system.reliable();
@@ -492,7 +494,7 @@ class GrowthRunTest {
     assertThat(thin().selfExtension()).isEqualTo(new Pool.SelfExtension(80, 20, true, null));
     place.time.pass(Duration.ofSeconds(15));
     grow(DELEGATED);
-    assertThat(troubles()).isEmpty();
+    assertThat(problems()).isEmpty();
   }
 
   @Test
@@ -501,14 +503,14 @@ class GrowthRunTest {
     grow(DELEGATED + "    maximum: 11GiB\n");
 
     assertThat(system.applied()).isEmpty();
-    assertThat(place.troubles().of("host"))
-        .anySatisfy(trouble -> {
-          assertThat(trouble.kind()).isEqualTo(Trouble.Kind.SELF_EXTENSION_BEYOND_LIMIT);
-          assertThat(trouble.object()).isEqualTo("vg0/thin data");
-          assertThat(trouble.reason()).contains("past its maximum of 11 GiB");
+    assertThat(place.problems().of("host"))
+        .anySatisfy(problem -> {
+          assertThat(problem.code()).isEqualTo(ProblemCode.SELF_EXTENSION_BEYOND_LIMIT);
+          assertThat(problem.subject()).isEqualTo("vg0/thin data");
+          assertThat(problem.detail()).contains("past its maximum of 11 GiB");
         });
     grow(DELEGATED);
-    assertThat(troubles()).isEmpty();
+    assertThat(problems()).isEmpty();
   }
 
   @Test
@@ -572,16 +574,16 @@ class GrowthRunTest {
 
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
     growth.run(inventory);
-    assertThat(troubles()).contains(Trouble.Kind.EXTENSION_FAILED);
+    assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
     place.time.pass(Duration.ofSeconds(15));
     growth.run(inventory);
-    assertThat(troubles()).contains(Trouble.Kind.EXTENSION_FAILED);
+    assertThat(problems()).contains(ProblemCode.EXTENSION_FAILED);
 
     system.reliable();
     place.time.pass(Duration.ofHours(1));
     growth.run(inventory);
     growth.run(system.inventory());
-    assertThat(troubles()).isEmpty();
+    assertThat(problems()).isEmpty();
   }
 
   private static final String STORES =
@@ -631,7 +633,7 @@ class GrowthRunTest {
           assertThat(record.entry().reason()).contains("vg0/raw-snap store is 75 % full and left");
         });
     assertThat(place.results("grow.snapshot-store")).isEmpty();
-    assertThat(troubles()).isEmpty();
+    assertThat(problems()).isEmpty();
     grow(growth(true), STORES + "    mode: delegate\n");
     assertThat(place.results("grow.delegate")).containsExactly(AuditResult.DONE);
   }
@@ -649,14 +651,14 @@ class GrowthRunTest {
     }
     // In an hour: at 0, 1, 3, 7, 15, 25, 35, 45 and 55 minutes.
     assertThat(place.results("grow.pool-data")).hasSize(9).containsOnly(AuditResult.FAILED);
-    assertThat(place.troubles().of("host"))
+    assertThat(place.problems().of("host"))
         .singleElement()
-        .satisfies(trouble -> assertThat(trouble.since()).isEqualTo(Workplace.START));
+        .satisfies(problem -> assertThat(ProblemStore.since(problem)).isEqualTo(Workplace.START));
 
     system.reliable();
     place.time.pass(Duration.ofMinutes(10));
     growth.run(inventory);
-    assertThat(troubles()).isEmpty();
+    assertThat(problems()).isEmpty();
   }
 
   @Test
@@ -682,8 +684,8 @@ class GrowthRunTest {
     grow(POOLS);
 
     assertThat(system.applied()).isEmpty();
-    assertThat(place.troubles().of("host"))
-        .anyMatch(trouble -> trouble.reason().contains("its metadata needs a check"));
+    assertThat(place.problems().of("host"))
+        .anyMatch(problem -> problem.detail().contains("its metadata needs a check"));
   }
 
   @Test

@@ -471,7 +471,7 @@ class MigrationTest {
 
     near.apply(near.plan(new Change.Rename(home, "home")), Progress.none());
 
-    assertThat(run().cancel()).singleElement().asString().contains("snapshot prune far:move-");
+    assertThat(run().cancel()).singleElement().asString().contains("prune-snapshots far:move-");
     assertThat(names(near)).containsExactly("home");
   }
 

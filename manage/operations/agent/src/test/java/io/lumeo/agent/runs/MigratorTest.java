@@ -178,7 +178,7 @@ class MigratorTest implements Migrator.Site {
             configuration.hosts().getFirst(), Optional.empty(), Optional.empty(), null);
     var there = new NameResolver(far.contents());
     assertThatThrownBy(() -> migrator().propose(there, "home", back, "@daily", new Random(2)))
-        .hasMessageEndingWith("finish it first: lumeo migration finish host:" + id);
+        .hasMessageEndingWith("finish it first: finish-migration host:" + id);
     assertThat(sides.status().state()).isEqualTo(MigrationStatus.State.FINISHING);
     migrator().snapshot(sides);
     look();

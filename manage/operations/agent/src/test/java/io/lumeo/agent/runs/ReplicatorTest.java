@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.PlanRecovery;
 import io.lumeo.agent.Task;
-import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Workplace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.OwnTags;
@@ -173,14 +174,14 @@ class ReplicatorTest {
         .hasSize(count)
         .allMatch(copy ->
             source.holdsSame(OwnTags.copiedIn(copy.tags()).orElseThrow(), backup, copy.uuid()));
-    assertThat(place.troubles().all())
+    assertThat(place.problems().all())
         .singleElement()
         .asString()
         .contains("differ from their source", damaged.name());
 
     backup.apply(backup.plan(new Change.Delete(damaged.uuid())), Progress.none());
     copy();
-    assertThat(place.troubles().all()).isEmpty();
+    assertThat(place.problems().all()).isEmpty();
   }
 
   /// There, by whoever verifies that host's own snapshots.
@@ -215,7 +216,7 @@ class ReplicatorTest {
     assertThat(held()).containsExactly("home-p-20260309T023000Z");
     assertThat(place.runs().handledUpTo(Task.copy(ID), "host", Instant.MAX))
         .isEqualTo(newest.createdAt());
-    assertThat(place.troubles().all()).isEmpty();
+    assertThat(place.problems().all()).isEmpty();
     var trashed = place.records("snapshot.delete").getFirst().entry();
     assertThat(trashed.actor()).isEqualTo("policy:" + ID);
     assertThat(trashed.reason()).contains("past the 5 daily that are kept");
@@ -252,11 +253,11 @@ class ReplicatorTest {
       place.time.passUntil(next);
     }
     assertThat(pauses).containsExactly(1L, 2L, 4L, 8L, 16L, 32L, 60L, 60L);
-    assertThat(place.troubles().of("host"))
+    assertThat(place.problems().of("host"))
         .singleElement()
-        .matches(trouble -> trouble.kind() == Trouble.Kind.COPY_FAILED)
-        .matches(trouble -> trouble.object().equals(ID))
-        .matches(trouble -> trouble.reason().equals("backup does not answer"));
+        .matches(problem -> problem.code() == ProblemCode.COPY_FAILED)
+        .matches(problem -> problem.subject().equals(ID))
+        .matches(problem -> problem.detail().equals("backup does not answer"));
     assertThat(CopyStatus.of(place.runs(), configuration.policies().getFirst(), "host"))
         .as("alerts and reports hear of it, though it was never reached")
         .singleElement()
@@ -264,7 +265,7 @@ class ReplicatorTest {
     backup.reliable();
     copy();
     assertThat(copies()).hasSize(1);
-    assertThat(place.troubles().all()).isEmpty();
+    assertThat(place.problems().all()).isEmpty();
   }
 
   @Test
@@ -275,9 +276,9 @@ class ReplicatorTest {
     nextDay();
     copy();
     assertThat(copies()).hasSize(2);
-    assertThat(place.troubles().of("host"))
+    assertThat(place.problems().of("host"))
         .singleElement()
-        .extracting(Trouble::reason)
+        .extracting(Problem::detail)
         .asString()
         .startsWith("vg0/huge-p-20260302T023000Z is a classic snapshot, and only thin ones")
         .endsWith("leave its volume out of this policy");
@@ -302,7 +303,7 @@ class ReplicatorTest {
         .contains("is held by p.on.backup no longer: policy p is no longer copied there");
     assertThat(RetentionRun.leftBehind(backup.contents(), configuration.policyIds()))
         .containsOnlyKeys(ID);
-    assertThat(place.troubles().all()).isEmpty();
+    assertThat(place.problems().all()).isEmpty();
   }
 
   @Test
@@ -414,7 +415,7 @@ class ReplicatorTest {
     assertThat(there).isEqualTo(wanted);
     assertThat(half()).isEmpty();
     assertThat(held()).hasSize(1);
-    assertThat(place.troubles().all()).isEmpty();
+    assertThat(place.problems().all()).isEmpty();
   }
 
   /// The newest of the last so many days or months, in the simplest way there is.

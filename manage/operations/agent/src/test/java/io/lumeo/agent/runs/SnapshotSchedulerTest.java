@@ -11,7 +11,6 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
-import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Workplace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.commands.Command;
@@ -19,6 +18,7 @@ import io.lumeo.commands.CommandFailure;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ForwardingSystem;
@@ -517,11 +517,11 @@ class SnapshotSchedulerTest {
     assertThat(hooks).containsExactly("/bin/one", "/bin/fails", "/bin/fails", "/bin/last");
     assertThat(snapshots()).isEmpty();
     assertThat(place.results("hook.before")).containsExactly(AuditResult.DONE, AuditResult.FAILED);
-    assertThat(place.troubles().of("host"))
+    assertThat(place.problems().of("host"))
         .singleElement()
-        .satisfies(trouble -> {
-          assertThat(trouble.kind()).isEqualTo(Trouble.Kind.SNAPSHOT_FAILED);
-          assertThat(trouble.reason()).contains("hook /bin/fails ended with status 3: not now");
+        .satisfies(problem -> {
+          assertThat(problem.code()).isEqualTo(ProblemCode.SNAPSHOT_RUN_FAILED);
+          assertThat(problem.detail()).contains("hook /bin/fails ended with status 3: not now");
         });
     assertThat(
             place
@@ -854,8 +854,8 @@ class SnapshotSchedulerTest {
           assertThat(entry.result()).isEqualTo(AuditResult.REFUSED);
           assertThat(entry.reason()).contains("in pool thin");
         });
-    assertThat(place.troubles().of("host"))
-        .anyMatch(trouble -> trouble.kind() == Trouble.Kind.SNAPSHOT_FAILED);
+    assertThat(place.problems().of("host"))
+        .anyMatch(problem -> problem.code() == ProblemCode.SNAPSHOT_RUN_FAILED);
 
     at("2026-03-01T14:00:00Z");
     protection().round(policies(rules.formatted("warn")));
@@ -1207,14 +1207,15 @@ class SnapshotSchedulerTest {
     var failing = new FailingTrash(system);
     at("2026-03-05T01:00:00Z");
     protection(Workplace.host(failing)).round(terms);
-    assertThat(place.troubles().of("host"))
+    assertThat(place.problems().of("host"))
         .singleElement()
-        .satisfies(trouble -> assertThat(trouble.kind()).isEqualTo(Trouble.Kind.CLEAN_UP_FAILED));
+        .satisfies(
+            problem -> assertThat(problem.code()).isEqualTo(ProblemCode.SNAPSHOT_CLEAN_UP_FAILED));
     assertThat(names()).hasSize(4);
 
     place.time.pass(Duration.ofHours(1));
     protection.round(terms);
-    assertThat(place.troubles().of("host")).isEmpty();
+    assertThat(place.problems().of("host")).isEmpty();
     assertThat(names()).hasSize(3);
   }
 
@@ -1243,7 +1244,7 @@ class SnapshotSchedulerTest {
     }
     assertThat(system.inventory().volume(trashed.uuid())).isPresent();
     assertThat(place.records("trash.purge")).isEmpty();
-    assertThat(place.troubles().of("host")).isEmpty();
+    assertThat(place.problems().of("host")).isEmpty();
   }
 
   @Test
@@ -1260,11 +1261,11 @@ class SnapshotSchedulerTest {
     system.setOpen(gone, true);
     at("2026-03-06T02:00:00Z");
     protection.round(terms);
-    assertThat(place.troubles().of("host"))
+    assertThat(place.problems().of("host"))
         .singleElement()
-        .satisfies(trouble -> {
-          assertThat(trouble.kind()).isEqualTo(Trouble.Kind.CLEAN_UP_FAILED);
-          assertThat(trouble.reason()).contains("is open");
+        .satisfies(problem -> {
+          assertThat(problem.code()).isEqualTo(ProblemCode.SNAPSHOT_CLEAN_UP_FAILED);
+          assertThat(problem.detail()).contains("is open");
         });
 
     for (var round = 0; round < 12; round++) {
@@ -1275,11 +1276,11 @@ class SnapshotSchedulerTest {
     at("2026-03-07T02:00:00Z");
     protection.round(terms);
     assertThat(purges(gone)).as("and once a day").isEqualTo(2);
-    assertThat(place.troubles().of("host")).hasSize(1);
+    assertThat(place.problems().of("host")).hasSize(1);
 
     system.setOpen(gone, false);
     protection.round(terms);
-    assertThat(place.troubles().of("host")).isEmpty();
+    assertThat(place.problems().of("host")).isEmpty();
     assertThat(system.inventory().volume(gone)).isEmpty();
   }
 
@@ -1298,12 +1299,13 @@ class SnapshotSchedulerTest {
     protection().round(terms);
     at("2026-03-02T01:00:00Z");
     protection().round(terms);
-    assertThat(place.troubles().of("host"))
+    assertThat(place.problems().of("host"))
         .singleElement()
-        .satisfies(trouble -> assertThat(trouble.kind()).isEqualTo(Trouble.Kind.SNAPSHOT_FAILED));
+        .satisfies(
+            problem -> assertThat(problem.code()).isEqualTo(ProblemCode.SNAPSHOT_RUN_FAILED));
 
     protection().round(List.of());
-    assertThat(place.troubles().of("host")).isEmpty();
+    assertThat(place.problems().of("host")).isEmpty();
   }
 
   private long purges(String uuid) {

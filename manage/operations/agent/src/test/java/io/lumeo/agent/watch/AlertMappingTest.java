@@ -7,8 +7,8 @@ import io.lumeo.alerts.Observations;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rule.Step;
 import io.lumeo.alerts.Rules;
-import io.lumeo.alerts.Severity;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.problem.Severity;
 import io.lumeo.storage.HostShell;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -174,9 +174,9 @@ class AlertMappingTest {
     assertThat(own.readFrom(Configuration.USUAL_FILE).commandOptions()).isEmpty();
     assertThat(AlertMapping.settings(own, List.of()).rules())
         .flatMap(rule -> rule.next())
-        .filteredOn(step -> step.startsWith("lumeo "))
+        .filteredOn(step -> step.action().isBuiltIn())
         .isNotEmpty()
-        .allMatch(step -> step.endsWith(" --config '/srv/my pool/lumeo.yaml' # only looks"));
+        .allMatch(step -> step.options().equals(List.of("--config", "/srv/my pool/lumeo.yaml")));
   }
 
   @Test

@@ -5,10 +5,10 @@ import static io.lumeo.agent.Workplace.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Task;
-import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Workplace;
 import io.lumeo.alerts.Observation;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Progress;
@@ -68,7 +68,7 @@ class CopiesWatchedTest {
   private @Nullable Double value(
       String name, Map<String, String> labels, String host, @Nullable Inventory inventory) {
     return new PolicyObservations(place.runs(), configuration.policies())
-        .of(host, inventory, place.troubles().of(host), NOW).stream()
+        .of(host, inventory, place.problems().of(host), NOW).stream()
             .filter(seen -> seen.metric().equals(name) && seen.labels().equals(labels))
             .map(Observation::value)
             .findFirst()
@@ -90,7 +90,7 @@ class CopiesWatchedTest {
     place.runs().settle(task, "host", copied, List.of());
     assertThat(upTo()).isEqualTo(copied.getEpochSecond());
     assertThat(value("lumeo_copy_failed", ROUTE, "host", null)).isZero();
-    place.troubles().report("host", Trouble.Kind.COPY_FAILED, ID, "the line is cut", NOW);
+    place.problems().report("host", ProblemCode.COPY_FAILED, ID, "the line is cut", NOW);
     assertThat(value("lumeo_copy_failed", ROUTE, "host", null)).isOne();
   }
 

@@ -8,6 +8,7 @@ import io.lumeo.commands.Commands;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.Problem;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
@@ -24,7 +25,6 @@ import io.lumeo.storage.Progress;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.Symptom;
 import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
@@ -51,7 +51,7 @@ final class Fleet {
   final String name;
   long groupGib = 200;
   long groupUsedGib = 120;
-  final List<Symptom> symptoms = new ArrayList<>();
+  final List<Problem> problems = new ArrayList<>();
   long poolBytes = 100 * GIB;
   long poolUsedBytes = 50 * GIB;
   long metadataUsedBytes = GIB / 10;
@@ -241,7 +241,7 @@ final class Fleet {
   HostSetup setup(Commands commands, Optional<BlockDevices> devices) {
     var settings = new HostSettings(name, new HostSettings.LocalLvm(Duration.ofMinutes(2)));
     return new HostSetup(
-        settings, new Unasked(name, spaces, symptoms, isInventoryCheap), commands, false, devices);
+        settings, new Unasked(name, spaces, problems, isInventoryCheap), commands, false, devices);
   }
 
   static Commands nothing() {
@@ -253,7 +253,7 @@ final class Fleet {
   private record Unasked(
       String name,
       @Nullable List<SnapshotSpace> spaces,
-      List<Symptom> symptoms,
+      List<Problem> problems,
       boolean isInventoryCheap)
       implements StorageSystem {
     @Override
@@ -267,7 +267,7 @@ final class Fleet {
     @Override
     public CheckResult diagnose(Function<Inventory, Advisor> advisors) {
       return new CheckResult(
-          new Inventory(name, Instant.EPOCH, List.of(), List.of(), List.of(), List.of()), symptoms);
+          new Inventory(name, Instant.EPOCH, List.of(), List.of(), List.of(), List.of()), problems);
     }
 
     /// Asks nobody.

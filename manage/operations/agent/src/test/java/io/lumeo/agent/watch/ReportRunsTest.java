@@ -8,7 +8,6 @@ import com.icegreen.greenmail.util.ServerSetup;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
-import io.lumeo.agent.Trouble;
 import io.lumeo.alerts.Observation;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
@@ -19,6 +18,7 @@ import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResults;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.reports.HtmlReport;
 import io.lumeo.reports.MarkdownReport;
 import io.lumeo.reports.ReportedAction;
@@ -195,8 +195,8 @@ class ReportRunsTest {
           "db1",
           station.now,
           new RunRecord.End(station.now, RunRecord.Result.FAILED, ""));
-      station.troubles.report(
-          "db1", Trouble.Kind.SNAPSHOT_FAILED, "p", "the group is full", station.now);
+      station.problems.report(
+          "db1", ProblemCode.SNAPSHOT_RUN_FAILED, "p", "the group is full", station.now);
       done(station, "begin.snapshot.create", "db1: one of many");
       done(station, "snapshot.create", "db1: as configured");
       done(station, "configuration.apply", "somebody wanted it");

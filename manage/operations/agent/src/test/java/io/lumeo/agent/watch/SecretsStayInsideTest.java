@@ -62,7 +62,7 @@ class SecretsStayInsideTest {
       var report = station.watch.report(settings, Station.START, station.now);
       assertThat(HtmlReport.of(report)).contains("message.deliver").doesNotContain(SECRET);
       assertThat(MarkdownReport.of(report)).doesNotContain(SECRET);
-      assertThat(station.troubles.all().toString()).doesNotContain(SECRET);
+      assertThat(station.problems.all().toString()).doesNotContain(SECRET);
     } finally {
       log.removeHandler(listener);
       log.setLevel(null);

@@ -4,9 +4,9 @@ import io.lumeo.agent.AgentState;
 import io.lumeo.agent.ChangeRecorder;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.PeriodicJob;
+import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.TimeSource;
-import io.lumeo.agent.Troubles;
 import io.lumeo.alerts.Delivery;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
@@ -53,7 +53,7 @@ final class Station implements AutoCloseable {
   final Map<String, DiskCounters> counters = new HashMap<>();
   int programEnds;
   RunHistory runs;
-  Troubles troubles;
+  ProblemStore problems;
   AuditLog audit;
   Watch watch;
   Database database;
@@ -86,7 +86,7 @@ final class Station implements AutoCloseable {
             new Random(1),
             Redaction.none());
     runs = RunHistory.open(database);
-    troubles = Troubles.open(database);
+    problems = ProblemStore.open(database);
     var recorder = ChangeRecorder.open(audit, database);
     watch =
         new Watch(
@@ -96,7 +96,7 @@ final class Station implements AutoCloseable {
                 recorder,
                 new ChangeService(new Clock()).recordedIn(recorder),
                 runs,
-                troubles,
+                problems,
                 new Secrets(name -> Optional.empty()),
                 new Clock(),
                 () -> configuration),

@@ -3,9 +3,9 @@ package io.lumeo.agent.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
-import io.lumeo.agent.Trouble;
 import io.lumeo.alerts.Delivery;
 import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Silence;
@@ -22,8 +22,9 @@ import io.lumeo.forecasts.Samples;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Health;
-import io.lumeo.storage.Symptom;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.ServerSocket;
@@ -70,7 +71,7 @@ class WatchTest {
       assertThat(polls).isLessThan(20);
       assertThat(station.told().getFirst())
           .contains("Thin pool vg0/thin on db1 is full in")
-          .contains("lumeo pool extend db1:vg0/thin --data 120G")
+          .contains("extend-pool-data db1:vg0/thin 120G")
           .contains("at the rate of the last minutes")
           .contains("critical");
     }
@@ -119,10 +120,8 @@ class WatchTest {
   void whatOnlyACheckFindsIsToldUnlessItIsANote() throws IOException, InterruptedException {
     try (var station = station(TOLD)) {
       var host = Fleet.host("db1");
-      for (var trouble :
-          List.of(io.lumeo.storage.Trouble.ARRAY_DEGRADED, io.lumeo.storage.Trouble.DEVICE_GROWN)) {
-        host.symptoms.add(
-            new Symptom(trouble, Symptom.Degree.FULL, "", "/dev/md0", "so", List.of()));
+      for (var problem : List.of(ProblemCode.ARRAY_DEGRADED, ProblemCode.DEVICE_GROWN)) {
+        host.problems.add(Problem.of(problem, "/dev/md0", "so"));
       }
       station.hosts.add(host);
       station.poll();
@@ -139,7 +138,7 @@ class WatchTest {
       assertThat(station.told()).as("until the next check it stands").isEmpty();
       assertThat(station.watch.alerts()).hasSize(2);
 
-      host.symptoms.clear();
+      host.problems.clear();
       station.watch.checkAgain(station.watch.alerts().getFirst().alert());
       assertThat(station.watch.statuses().of("db1")).isEqualTo(Status.OK);
     }
@@ -173,7 +172,7 @@ class WatchTest {
       host.poolUsedBytes = 99 * Fleet.GIB;
       station.hosts.add(host);
       station.poll();
-      assertThat(station.told().toString()).contains("--data 198G");
+      assertThat(station.told().toString()).contains("extend-pool-data db1:vg0/thin 198G");
     }
   }
 
@@ -361,12 +360,12 @@ class WatchTest {
     try (var station =
         station(TOLD + "policies: [{id: p, volumes: [{name: a}], schedule: '@hourly'}]\n")) {
       station.hosts.add(Fleet.host("db1"));
-      report(station, Trouble.Kind.EXTENSION_FAILED, "vg0/thin metadata");
-      report(station, Trouble.Kind.AUTOEXTEND_MISCONFIGURED, "vg0/thin");
-      report(station, Trouble.Kind.RECORD_FAILED, "audit");
-      report(station, Trouble.Kind.CLEAN_UP_FAILED, Trouble.trashOf("p"));
-      report(station, Trouble.Kind.SNAPSHOT_FAILED, "vg0/a");
-      report(station, Trouble.Kind.PLAN_UNFINISHED, "plan-7");
+      report(station, ProblemCode.EXTENSION_FAILED, "vg0/thin metadata");
+      report(station, ProblemCode.POOL_NOT_WATCHED, "vg0/thin");
+      report(station, ProblemCode.RECORD_BROKEN, "audit");
+      report(station, ProblemCode.SNAPSHOT_CLEAN_UP_FAILED, ProblemStore.trashOf("p"));
+      report(station, ProblemCode.SNAPSHOT_RUN_FAILED, "vg0/a");
+      report(station, ProblemCode.PLAN_UNFINISHED, "plan-7");
       station.runs.handledUpTo(Task.snapshot("p"), "db1", station.now);
       station.poll();
       assertThat(station.told())
@@ -378,7 +377,7 @@ class WatchTest {
           .contains("The record of what was done is broken")
           .contains("Policy p could not remove its expired snapshots on db1")
           .doesNotContain("were begun and not ended");
-      station.troubles.clear("db1", Trouble.Kind.EXTENSION_FAILED, "vg0/thin metadata");
+      station.problems.clear("db1", ProblemCode.EXTENSION_FAILED, "vg0/thin metadata");
       station.polls(60);
       assertThat(station.told().toString())
           .contains("resolved")
@@ -390,15 +389,15 @@ class WatchTest {
   void aDelegatedPoolThatWillPassItsMaximumIsTold() throws IOException, InterruptedException {
     try (var station = station(TOLD)) {
       station.hosts.add(Fleet.host("db1"));
-      report(station, Trouble.Kind.SELF_EXTENSION_BEYOND_LIMIT, "vg0/thin data");
+      report(station, ProblemCode.SELF_EXTENSION_BEYOND_LIMIT, "vg0/thin data");
       station.poll();
       assertThat(station.told())
           .singleElement()
           .asString()
           .contains("LVM's next extension of thin pool vg0/thin on db1 passes the limits")
-          .contains("lumeo grow explain --host db1")
+          .contains("explain-growth db1")
           .doesNotContain("dmeventd");
-      station.troubles.clear("db1", Trouble.Kind.SELF_EXTENSION_BEYOND_LIMIT, "vg0/thin data");
+      station.problems.clear("db1", ProblemCode.SELF_EXTENSION_BEYOND_LIMIT, "vg0/thin data");
       station.polls(60);
       assertThat(station.told()).singleElement().asString().contains("resolved");
     }
@@ -423,8 +422,8 @@ class WatchTest {
     }
   }
 
-  private static void report(Station station, Trouble.Kind kind, String object) {
-    station.troubles.report("db1", kind, object, "because the test wants it", station.now);
+  private static void report(Station station, ProblemCode kind, String object) {
+    station.problems.report("db1", kind, object, "because the test wants it", station.now);
   }
 
   @Test
@@ -562,7 +561,7 @@ class WatchTest {
           .singleElement()
           .asString()
           .contains("Policy p on db1 did not take all of its snapshots")
-          .contains("lumeo audit list --actor policy:p")
+          .contains("list-audit-log policy:p")
           .doesNotContain("overdue");
       ran(station, task, RunRecord.Result.DONE);
       station.polls(60);
@@ -631,7 +630,7 @@ class WatchTest {
           .singleElement()
           .asString()
           .contains("Policy gone selects no volume of any host")
-          .contains("lumeo policy show gone");
+          .contains("show-policy gone");
       station.runs.selected(Task.snapshot("typo"), "web1", 0);
       station.runs.selected(Task.snapshot("gone"), "db1", 1);
       station.polls(70);

@@ -1,0 +1,115 @@
+package io.lumeo.cli;
+
+import io.lumeo.problem.CommandFormatter;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.Words;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// Spells each remedy as a `lumeo` command line. Stateless.
+public final class CliCommandFormatter implements CommandFormatter {
+  /// An argument with its option, if it has one. Both are omitted if the argument is unset.
+  private static final Pattern ARGUMENT = Pattern.compile("((?: --[\\w-]+)? )\\{(\\w+)}");
+
+  /// Called by [java.util.ServiceLoader].
+  public CliCommandFormatter() {}
+
+  @Override
+  public String format(Remedy remedy) {
+    var line = new StringBuilder("lumeo ");
+    line.append(
+        ARGUMENT
+            .matcher(syntax(remedy.action()))
+            .replaceAll(match -> {
+              var value = remedy.argument(match.group(2));
+              return value.isEmpty()
+                  ? ""
+                  : Matcher.quoteReplacement(match.group(1) + Words.quoted(value));
+            }));
+    remedy.options().forEach(option -> line.append(' ').append(Words.quoted(option)));
+    return line.toString();
+  }
+
+  private static String syntax(RemedyAction action) {
+    return switch (action) {
+      case SHOW_HELP -> "--help";
+      case SERVE_POOL -> "up {directory}";
+      case DIAGNOSE -> "doctor --host {host}";
+      case SHOW_HOST -> "host show --host {host}";
+      case FORECAST -> "forecast {name} --host {host}";
+      case LIST_PLANS -> "plan list";
+      case CREATE_POOL -> "pool create";
+      case CHECK_POOL -> "pool check";
+      case CLEAR_NEEDS_CHECK -> "pool check --clear-needs-check";
+      case DUMP_POOL -> "pool dump";
+      case REPAIR_POOL -> "pool repair";
+      case RESTORE_POOL -> "pool restore";
+      case EXTEND_POOL_DATA -> "pool extend {name} --data {size}";
+      case EXTEND_POOL_METADATA -> "pool extend {name} --metadata {size}";
+      case SET_DISCARDS -> "pool set {name} --discard {mode}";
+      case SET_AUTO_EXTEND ->
+          "pool set {name} --auto-extend-at {threshold} --auto-extend-by {step}";
+      case ENABLE_ZEROING -> "pool set --zero-new-blocks";
+      case ENABLE_WRITES -> "pool set --read-only false";
+      case LIST_VOLUMES -> "volume list";
+      case SHOW_VOLUME -> "volume show";
+      case MOUNT_VOLUME -> "volume mount";
+      case RESIZE_VOLUME -> "volume resize {name} {size}";
+      case TRIM_VOLUME -> "volume trim {name}";
+      case TRASH_VOLUME -> "volume delete {name} --keep-for {time}";
+      case DELETE_VOLUME -> "volume delete {name} --now";
+      case CREATE_SNAPSHOT -> "snapshot create";
+      case RELEASE_SNAPSHOT -> "snapshot release";
+      case RESTORE_FILES -> "snapshot restore";
+      case TRASH_SNAPSHOT -> "snapshot delete {name} --keep-for {time}";
+      case DELETE_SNAPSHOT -> "snapshot delete {name} --now";
+      case PRUNE_SNAPSHOTS -> "snapshot prune {policy}";
+      case PREVIEW_PRUNE -> "snapshot prune {policy} --host {host} --dry-run";
+      case MEASURE_TRASH -> "trash list --exact";
+      case RESTORE_FROM_TRASH -> "trash restore {name}";
+      case PURGE_FROM_TRASH -> "trash purge {name}";
+      case ADD_DEVICE -> "lvm group extend {name} {device}";
+      case EXPLAIN_ADD_DEVICE -> "lvm group extend --help";
+      case EXTEND_SNAPSHOT_STORE -> "lvm snapshot extend {name} {size}";
+      case REPAIR_LVM_POOL -> "lvm pool repair {name}";
+      case ACTIVATE_VOLUME -> "lvm volume activate {name}";
+      case LOCK_VOLUME -> "lvm volume lock {name}";
+      case UNLOCK_VOLUME -> "lvm volume unlock {name} --key-file {key}";
+      case MAINTAIN_LVM -> "lvm maintain {task} {name}";
+      case SHOW_POLICY -> "policy show {policy}";
+      case RUN_POLICY -> "policy run {policy}";
+      case PREVIEW_POLICY -> "policy run {policy} --dry-run";
+      case EXPLAIN_GROWTH -> "grow explain --host {host}";
+      case EXPLAIN_RETENTION -> "retention explain --host {host}";
+      case FINISH_MIGRATION -> "migration finish {name}";
+      case CANCEL_MIGRATION -> "migration cancel {name}";
+      case LIST_AUDIT_LOG -> "audit list --actor {actor} --verb {verb}";
+      case VERIFY_AUDIT_LOG -> "audit verify";
+      case CHECK_CONFIG -> "config check --config {file}";
+      case APPLY_CONFIG -> "config apply";
+      case LIST_BACKUPS -> "bucket list {bucket}";
+      case LIST_TRASHED_BACKUPS -> "bucket list {bucket} --trash";
+      case RESTORE_TRASHED_BACKUP -> "bucket restore {bucket} {name}";
+      case LIST_ACCESS_KEYS -> "access-key list";
+      case UPLOAD_FILE -> "client upload";
+      case VERIFY_FILES -> "client verify";
+      case DELETE_FILES -> "client delete --now";
+      case CREATE_CLUSTER -> "cluster init";
+      case SHOW_CLUSTER -> "cluster status";
+      case CREATE_JOIN_TOKEN -> "cluster token";
+      case UPGRADE_CLUSTER -> "cluster upgrade";
+      case BACK_UP_MASTERS -> "cluster backup";
+      case BACK_UP_CLUSTER_DATA -> "cluster backup --data";
+      case SHOW_RESTORE -> "cluster restore";
+      case RECOVER_FILES -> "cluster recover-files";
+      case EXPLAIN_MASTER_EXPORT -> "cluster export-master --help";
+      case EXPLAIN_SALVAGE -> "cluster salvage --help";
+      case RESOLVE_DISKS -> "cluster resolve-disks";
+      case LIMIT_REPAIR -> "cluster repair --limit {rate}";
+      case DECOMMISSION_NODE -> "cluster decommission {node}";
+      case END_MAINTENANCE -> "cluster maintenance {node} --stop";
+      case NONE, RUN_PROGRAM -> throw new IllegalArgumentException(action + " is not built in");
+    };
+  }
+}

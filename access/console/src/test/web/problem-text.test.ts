@@ -1,0 +1,24 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { lineOf, titleOf } from '../../main/web/problem-text.ts';
+import { problemsZh } from '../../main/web/words/problems-zh.ts';
+
+const CATALOG = '../../base/problem/src/main/resources/io/lumeo/problem/messages.properties';
+
+const argumentsIn = (template: string): Set<string> => new Set(template.toLowerCase().match(/\{\w+/g));
+
+test('every code is translated with the same arguments', () => {
+  const english = [...readFileSync(CATALOG, 'utf8').matchAll(/^([\w.-]+)=(.*)$/gm)];
+  expect(new Set(Object.keys(problemsZh))).toEqual(new Set(english.map(([, key]) => key)));
+  for (const [, key = '', template = ''] of english) {
+    expect(problemsZh[key], key).toMatch(/\p{Script=Han}/u);
+    expect(argumentsIn(problemsZh[key] ?? ''), key).toEqual(argumentsIn(template));
+  }
+});
+
+test('a problem is translated by its code, and an unknown code stays English', () => {
+  const problem = { code: 'datanode-down', arguments: { node: 'd1' }, title: 'any text', detail: '', remedies: [{ text: 'fix it', command: '' }] };
+  expect(lineOf(problem, 'zh-CN')).toBe('数据节点 d1 已宕机；请启动它，或将其移除');
+  expect(lineOf(problem, 'en')).toBe('any text; fix it');
+  expect(titleOf({ ...problem, code: 'newer' }, 'zh-CN')).toBe('any text');
+});

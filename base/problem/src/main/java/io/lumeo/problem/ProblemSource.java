@@ -1,0 +1,19 @@
+package io.lumeo.problem;
+
+import java.util.Objects;
+
+/// An exception that describes itself as a [Problem].
+public interface ProblemSource {
+  /// The code, the message without its remedies, and the remedies.
+  Problem problem();
+
+  /// The problem of any failure. An exception that is no `ProblemSource` counts as an I/O error.
+  static Problem problemOf(Throwable failure) {
+    return failure instanceof ProblemSource source
+        ? source.problem()
+        : Problem.of(
+            ProblemCode.IO_ERROR,
+            "",
+            Objects.requireNonNullElse(failure.getMessage(), failure.getClass().getSimpleName()));
+  }
+}

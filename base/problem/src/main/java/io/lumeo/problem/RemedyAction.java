@@ -1,0 +1,118 @@
+package io.lumeo.problem;
+
+import java.util.List;
+import java.util.TreeMap;
+
+/// The typed action of a [Remedy], with the names of its parameters.
+public enum RemedyAction {
+  /// Only an instruction for the operator.
+  @UnknownValue
+  NONE,
+  /// Runs a third-party program, such as `lvs`.
+  RUN_PROGRAM("command"),
+
+  SHOW_HELP,
+  SERVE_POOL("directory"),
+  DIAGNOSE("host"),
+  SHOW_HOST("host"),
+  FORECAST("name", "host"),
+  LIST_PLANS,
+  CREATE_POOL,
+  CHECK_POOL,
+  CLEAR_NEEDS_CHECK,
+  DUMP_POOL,
+  REPAIR_POOL,
+  RESTORE_POOL,
+  EXTEND_POOL_DATA("name", "size"),
+  EXTEND_POOL_METADATA("name", "size"),
+  SET_DISCARDS("name", "mode"),
+  SET_AUTO_EXTEND("name", "threshold", "step"),
+  ENABLE_ZEROING,
+  ENABLE_WRITES,
+  LIST_VOLUMES,
+  SHOW_VOLUME,
+  MOUNT_VOLUME,
+  RESIZE_VOLUME("name", "size"),
+  TRIM_VOLUME("name"),
+  TRASH_VOLUME("name", "time"),
+  DELETE_VOLUME("name"),
+  CREATE_SNAPSHOT,
+  RELEASE_SNAPSHOT,
+  RESTORE_FILES,
+  TRASH_SNAPSHOT("name", "time"),
+  DELETE_SNAPSHOT("name"),
+  PRUNE_SNAPSHOTS("policy"),
+  PREVIEW_PRUNE("policy", "host"),
+  MEASURE_TRASH,
+  RESTORE_FROM_TRASH("name"),
+  PURGE_FROM_TRASH("name"),
+  ADD_DEVICE("name", "device"),
+  EXPLAIN_ADD_DEVICE,
+  EXTEND_SNAPSHOT_STORE("name", "size"),
+  REPAIR_LVM_POOL("name"),
+  ACTIVATE_VOLUME("name"),
+  LOCK_VOLUME("name"),
+  UNLOCK_VOLUME("name", "key"),
+  MAINTAIN_LVM("task", "name"),
+  SHOW_POLICY("policy"),
+  RUN_POLICY("policy"),
+  PREVIEW_POLICY("policy"),
+  EXPLAIN_GROWTH("host"),
+  EXPLAIN_RETENTION("host"),
+  FINISH_MIGRATION("name"),
+  CANCEL_MIGRATION("name"),
+  LIST_AUDIT_LOG("actor", "verb"),
+  VERIFY_AUDIT_LOG,
+  CHECK_CONFIG("file"),
+  APPLY_CONFIG,
+  LIST_BACKUPS("bucket"),
+  LIST_TRASHED_BACKUPS("bucket"),
+  RESTORE_TRASHED_BACKUP("bucket", "name"),
+  LIST_ACCESS_KEYS,
+  UPLOAD_FILE,
+  VERIFY_FILES,
+  DELETE_FILES,
+  CREATE_CLUSTER,
+  SHOW_CLUSTER,
+  CREATE_JOIN_TOKEN,
+  UPGRADE_CLUSTER,
+  BACK_UP_MASTERS,
+  BACK_UP_CLUSTER_DATA,
+  SHOW_RESTORE,
+  RECOVER_FILES,
+  EXPLAIN_MASTER_EXPORT,
+  EXPLAIN_SALVAGE,
+  RESOLVE_DISKS,
+  LIMIT_REPAIR("rate"),
+  DECOMMISSION_NODE("node"),
+  END_MAINTENANCE("node");
+
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
+  private final List<String> parameters;
+
+  RemedyAction(String... parameters) {
+    this.parameters = List.of(parameters);
+  }
+
+  /// A remedy with this action.
+  ///
+  /// @param values in the order of the [#parameters]; one that is empty or omitted stays unset
+  /// @throws IndexOutOfBoundsException if there are more values than parameters
+  public Remedy of(Object... values) {
+    var arguments = new TreeMap<String, String>();
+    for (int i = 0; i < values.length; i++) {
+      arguments.put(parameters.get(i), values[i].toString());
+    }
+    arguments.values().removeIf(String::isEmpty);
+    return new Remedy(Remedy.Kind.MANUAL, this, arguments, List.of(), Remedy.COMMAND);
+  }
+
+  public List<String> parameters() {
+    return parameters;
+  }
+
+  /// Whether Lumeo itself performs the action.
+  public boolean isBuiltIn() {
+    return this != NONE && this != RUN_PROGRAM;
+  }
+}

@@ -1,0 +1,268 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.ClusterProblems;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.problem.Severity;
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.CheckResult;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.ProblemCollector;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// What is wrong with a cluster, by its status: a pure function.
+///
+/// @param problems the worst first
+record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
+  private static final String NO_USABLE_SPACE =
+      "no usable space is left, so new data cannot get all its replicas";
+
+  static ClusterHealthCheck of(ClusterStatus status) {
+    var found = new ClusterHealthCheck(status, new ArrayList<>());
+    if (status.stale()) {
+      // All else that this master knows may be old.
+      found.problems.add(
+          Problem.of(
+              ProblemCode.NO_MAJORITY,
+              ClusterInventory.POOL,
+              "no master has a majority, so what is shown may be old",
+              RemedyAction.EXPLAIN_MASTER_EXPORT
+                  .of()
+                  .withInstruction(
+                      "Start any masters that are stopped, and check the network. If most have lost their directories, recover from a remaining one: {command}")));
+    } else if (status.haltReason().isPresent()) {
+      found.problems.add(StatusAlerts.alertOf(status.haltReason().orElseThrow()));
+    } else {
+      found.extents(status.healing());
+      found.nodes();
+      found.problems.sort(Comparator.comparing(Problem::code));
+    }
+    return found;
+  }
+
+  /// Never worse than degraded while there is space: the volumes that a failure has not hit can
+  /// still be used and snapshotted. The exception is a rollback of the masters, which stops
+  /// everything.
+  Health health() {
+    if (!status.stale() && status.problem(ProblemCode.ROLLBACK_DETECTED).isPresent()) {
+      return new Health(
+          Health.State.FAILED,
+          problems.getFirst().detail(),
+          status.haltReason().orElseThrow().remedies());
+    }
+    var space = status.space();
+    if (!status.stale() && space.validBytes() > 0 && space.usedBytes() >= space.validBytes()) {
+      return new Health(
+          Health.State.OUT_OF_SPACE,
+          "the disks of the cluster are full",
+          Remedy.manual("delete something, or add a disk or a datanode"));
+    }
+    if (!problems.isEmpty()) {
+      return new Health(Health.State.DEGRADED, problems.getFirst().detail());
+    }
+    if (status.isHealthy()) {
+      return lacksUsableSpace() ? new Health(Health.State.WARNING, NO_USABLE_SPACE) : Health.ok();
+    }
+    var unheard = status.unheardDatanodes();
+    if (!unheard.isEmpty()) {
+      return new Health(
+          Health.State.DEGRADED, "%s is silent, and may be down".formatted(unheard.getFirst()));
+    }
+    int degraded = status.healing().degraded();
+    return degraded == 0
+        ? new Health(
+            Health.State.WARNING,
+            status.actionRequired().getFirst().title(),
+            status.actionRequired().getFirst().remedies())
+        : new Health(Health.State.DEGRADED, "%d extents are being repaired".formatted(degraded));
+  }
+
+  /// The problems with remedies that reach this cluster. Those of single volumes are ruled out: one
+  /// datanode that is down would raise thousands of alerts.
+  ///
+  /// @param silences why nodes are not heard from, by their names
+  CheckResult result(Advisor advisor, Map<String, String> silences) {
+    var collector = new ProblemCollector(advisor.inventory());
+    for (var problem : findings(silences)) {
+      var remedies =
+          Stream.concat(
+                  problem.remedies().stream(), Stream.of(RemedyAction.SHOW_CLUSTER.of().readOnly()))
+              .map(advisor::targeted);
+      if (problem.code() == ProblemCode.DISK_NEARLY_FULL) {
+        // As a problem of the pool, it is grouped with the alerts on the pool's usage.
+        var pool = advisor.inventory().pool(status.uuid()).orElseThrow();
+        collector.add(
+            problem.code(),
+            pool,
+            problem.detail(),
+            Stream.concat(advisor.deleteLargestSnapshot(pool).stream(), remedies).toList());
+      } else {
+        collector.add(problem.withRemedies(remedies.toList()));
+      }
+    }
+    for (var volume : advisor.inventory().volumes()) {
+      if (!volume.health().isOk()) {
+        collector.ruleOut(ProblemCode.VOLUME_DEGRADED, volume.uuid());
+        collector.ruleOut(ProblemCode.VOLUME_FAILED, volume.uuid());
+      }
+    }
+    return collector.result();
+  }
+
+  /// The problems with their reasons, and what is amiss without harming the cluster's health.
+  List<Problem> findings(Map<String, String> silences) {
+    var all = new ArrayList<Problem>();
+    for (var problem : problems) {
+      var reasons =
+          switch (problem.code()) {
+            case NODE_DOWN -> Stream.ofNullable(silences.get(problem.subject()));
+            case NO_MAJORITY -> silences.values().stream();
+            default -> Stream.<String>empty();
+          };
+      var detail =
+          Stream.concat(Stream.of(problem.detail()), reasons).collect(Collectors.joining("; "));
+      all.add(problem.withDetail(detail));
+    }
+    for (var datanode : status.datanodes()) {
+      var node = datanode.status().node();
+      if (datanode.up() && silences.containsKey(node)) {
+        all.add(
+            Problem.of(
+                ProblemCode.NODE_DOWN,
+                node,
+                "the heartbeats of %s do not arrive; %s".formatted(node, silences.get(node)),
+                Remedy.manual("Mend the way from that datanode to the masters.")));
+      }
+      if (status.hasAsyncWal(node)) {
+        all.add(
+            Problem.of(
+                ProblemCode.WAL_ASYNC,
+                node,
+                "%s has its 'wal_sync_mode' set to 'async'".formatted(node),
+                Remedy.manual(
+                    "Set it to 'sync' and restart the datanode, unless the volumes can be made again.")));
+      }
+    }
+    if (!status.stale()) {
+      new StatusAlerts(status, all).addAll();
+    }
+    if (!health().isOk() && all.stream().allMatch(it -> it.severity() == Severity.INFO)) {
+      all.add(healthProblem());
+    }
+    var versions =
+        status.versions().stream().map(it -> it.software().toString()).distinct().sorted().toList();
+    if (versions.size() > 1) {
+      all.add(
+          Problem.of(
+              ProblemCode.VERSIONS_MIXED,
+              ClusterInventory.POOL,
+              "the nodes run these versions: %s".formatted(String.join(", ", versions)),
+              Remedy.manual("Finish the upgrade.")));
+    }
+    all.addAll(Slowness.of(status.vitals()));
+    return all;
+  }
+
+  /// The reason for a health that no other finding explains. Missing replicas are expected during
+  /// maintenance, and are only a note then.
+  private Problem healthProblem() {
+    var reason = health().reason();
+    if (lacksUsableSpace() && status.isHealthy()) {
+      return Problem.of(
+          ProblemCode.DISK_NEARLY_FULL,
+          ClusterInventory.POOL,
+          reason,
+          Remedy.manual("Delete snapshots, rebalance, or add a disk or a datanode."));
+    }
+    boolean isPlanned =
+        status.datanodes().stream().anyMatch(node -> node.mode() == NodeMode.MAINTENANCE);
+    return Problem.of(ProblemCode.CLUSTER_ATTENTION, ClusterInventory.POOL, reason)
+        .withSeverity(isPlanned ? Severity.INFO : Severity.WARNING);
+  }
+
+  /// With datanodes of unequal size, this happens while raw usage is below every threshold.
+  private boolean lacksUsableSpace() {
+    var usable = UsableSpace.of(status);
+    return usable.sizeBytes() > 0 && usable.freeBytes() == 0;
+  }
+
+  private void extents(ClusterStatus.Healing healing) {
+    if (healing.unavailable() > 0) {
+      add(
+          ProblemCode.DATA_UNAVAILABLE,
+          ClusterInventory.POOL,
+          "%d extents have no current replica that is up, in: %s"
+              .formatted(healing.unavailable(), String.join(", ", healing.unreadableVolumes())),
+          "Start the datanodes that are down; do not remove them or wipe their disks.");
+    }
+    if (healing.degraded() > 0 && healing.copies().isEmpty() && !healing.waiting().isEmpty()) {
+      add(
+          ProblemCode.REPLICAS_MISSING,
+          ClusterInventory.POOL,
+          "%d extents lack a replica; %s"
+              .formatted(healing.degraded(), healing.waiting().getFirst().reason()),
+          "Bring a datanode back, or add one with free space.");
+    }
+    if (healing.damaged() > 0) {
+      add(
+          ProblemCode.REPLICA_DAMAGED,
+          ClusterInventory.POOL,
+          "%d replicas have damaged blocks".formatted(healing.damaged()),
+          "If they are not mended, no replica has those blocks; restore the volume from a copy.");
+    }
+  }
+
+  private void nodes() {
+    for (var datanode : status.datanodes()) {
+      var node = datanode.status().node();
+      if (!datanode.up() && !isExpectedAway(datanode)) {
+        down(node);
+      }
+      for (var disk : datanode.status().disks()) {
+        if (disk.isOutOfSpace()) {
+          problems.add(
+              StatusAlerts.alertOf(ClusterProblems.datanodeFileSystemFull(disk.name(), node)));
+        } else if (disk.failure() != null) {
+          add(
+              ProblemCode.DISK_FAILED,
+              node + "/" + disk.name(),
+              "disk %s of %s has failed: %s".formatted(disk.name(), node, disk.failure()),
+              "Replace the disk and restart its datanode.");
+        }
+      }
+    }
+    status.masters().silent().forEach(this::down);
+    status.gateways().stream()
+        .filter(gateway -> !gateway.up())
+        .forEach(gateway -> down(gateway.node()));
+  }
+
+  private boolean isExpectedAway(ClusterStatus.Datanode datanode) {
+    return switch (datanode.mode()) {
+      case IN_SERVICE -> false;
+      case MAINTENANCE -> !status.healing().overdueDatanodes().contains(datanode.status().node());
+      case DECOMMISSIONING -> datanode.remainingExtents() == 0;
+    };
+  }
+
+  private void down(String node) {
+    add(
+        ProblemCode.NODE_DOWN,
+        node,
+        "%s is down".formatted(node),
+        "Start %s again, or remove it if it is gone for good.".formatted(node));
+  }
+
+  private void add(ProblemCode code, String object, String detail, String remedy) {
+    problems.add(Problem.of(code, object, detail, Remedy.manual(remedy)));
+  }
+}

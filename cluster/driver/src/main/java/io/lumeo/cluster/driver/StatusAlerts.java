@@ -1,0 +1,87 @@
+package io.lumeo.cluster.driver;
+
+import static io.lumeo.cluster.driver.ClusterInventory.POOL;
+
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.Severity;
+import java.util.List;
+
+/// Maps the problems in a cluster's status to their alerts, unless the status figures have raised
+/// the same alert already.
+///
+/// @param found the alerts raised by the figures; modified in place
+record StatusAlerts(ClusterStatus status, List<Problem> found) {
+  void addAll() {
+    status.problems().forEach(this::add);
+  }
+
+  /// The problem under the code of its alert rule. A code of a newer version raises a generic
+  /// alert.
+  static Problem alertOf(Problem reported) {
+    var code = reported.code().alert().orElse(ProblemCode.CLUSTER_ATTENTION);
+    boolean isOfPool =
+        reported.subject().isEmpty()
+            || code == ProblemCode.DISK_NEARLY_FULL
+            || code == ProblemCode.MASTERS_ROLLED_BACK;
+    return Problem.of(code, isOfPool ? POOL : reported.subject(), reported.title())
+        .withSeverity(reported.severity())
+        .withRemedies(reported.remedies().stream().map(StatusAlerts::asSentence).toList());
+  }
+
+  private void add(Problem reported) {
+    var alert = alertOf(reported);
+    switch (reported.code()) {
+      case QUORUM_LOST,
+          ROLLBACK_DETECTED,
+          HISTORY_UNCONFIRMED,
+          DATANODE_FILE_SYSTEM_FULL,
+          MASTER_DOWN,
+          DATANODE_DOWN,
+          GATEWAY_DOWN,
+          DATANODE_DISK_FAILED,
+          EXTENTS_UNREADABLE -> {} // the figures always show these
+      case HEARTBEATS_MISSING, MAINTENANCE_OVERDUE -> {
+        if (!has(ProblemCode.NODE_DOWN, alert.subject())) {
+          found.add(alert);
+        }
+      }
+      case DATANODE_STALE, PROTOCOL_CONFLICT -> {
+        // A refused node counts as down, but starting it would not help.
+        found.removeIf(
+            it -> it.code() == ProblemCode.NODE_DOWN && it.subject().equals(alert.subject()));
+        found.add(alert);
+      }
+      case REPAIR_BLOCKED -> addBlockedRepair(alert);
+      default -> found.add(alert);
+    }
+  }
+
+  private void addBlockedRepair(Problem alert) {
+    if (has(ProblemCode.REPLICAS_MISSING, POOL)
+        || has(ProblemCode.REPLICA_DAMAGED, POOL)
+        || has(ProblemCode.DATA_UNAVAILABLE, POOL)) {
+      return;
+    }
+    found.add(
+        status.healing().degraded() > 0
+            ? alert
+            : Problem.of(ProblemCode.CLUSTER_ATTENTION, POOL, alert.detail())
+                .withSeverity(Severity.INFO));
+  }
+
+  private boolean has(ProblemCode code, String subject) {
+    return found.stream().anyMatch(it -> it.code() == code && it.subject().equals(subject));
+  }
+
+  /// In a status line, a remedy is a clause. In an alert, it stands alone.
+  private static Remedy asSentence(Remedy remedy) {
+    var clause = remedy.instruction();
+    return remedy.withInstruction(
+        Character.toUpperCase(clause.charAt(0))
+            + clause.substring(1)
+            + (remedy.endsWithCommand() ? "" : "."));
+  }
+}

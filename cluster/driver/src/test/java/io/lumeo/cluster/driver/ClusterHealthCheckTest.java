@@ -1,0 +1,269 @@
+package io.lumeo.cluster.driver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.lumeo.cluster.protocol.AdminRequest.Volumes;
+import io.lumeo.cluster.protocol.ClusterProblems;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.ProtocolVersion;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.Software;
+import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Severity;
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.ChangeRemedies;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.SnapshotSpace;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+class ClusterHealthCheckTest {
+  private static final ClusterStatus.Space SPACE = new ClusterStatus.Space(100, 0, 0, 0, 0, 0, 0);
+  private static final String POOL = ClusterInventory.POOL;
+  private static final Problem DOWN = ClusterProblems.datanodeDown("d1");
+  private static final Problem KEPT_OUT = ClusterProblems.datanodeStale("d1");
+  private static final Problem OVERDUE = ClusterProblems.maintenanceOverdue("d1", 24);
+  private static final Problem UNHEARD = ClusterProblems.heartbeatsMissing("d1", "m");
+  private static final Problem CONFLICT =
+      ClusterProblems.protocolConflict("d1", Software.CURRENT, "they do not run together");
+  private static final Problem NOT_HEALED = ClusterProblems.repairBlocked(2, "no room");
+
+  private final List<ClusterStatus.Version> versions = new ArrayList<>();
+  private final List<ClusterStatus.Copy> copies = new ArrayList<>();
+  private NodeMode mode = NodeMode.IN_SERVICE;
+  private ClusterStatus.Space nodeSpace = SPACE;
+  private boolean isUp = true;
+  private boolean isStale;
+  private int degraded;
+  private Map<String, String> silences = Map.of();
+
+  @Test
+  void eachProblemOfTheStatusRaisesItsAlert() {
+    assertAlert(ClusterProblems.datanodeDiskFull("a", "d1", 90), "disk-nearly-full " + POOL);
+    assertAlert(ClusterProblems.extentsUnrecoverable(1, "db"), "data-unavailable " + POOL);
+    assertAlert(ClusterProblems.placementViolated(3), "replicas-crowded " + POOL);
+    assertAlert(ClusterProblems.erasureCodingBlocked(3, "add a machine"), "coding-stalled " + POOL);
+    assertAlert(KEPT_OUT, "restore-unfinished d1");
+    assertAlert(ClusterProblems.extentsOrphaned(2), "restore-unfinished " + POOL);
+    assertAlert(ClusterProblems.segmentsHeld(2), "restore-unfinished " + POOL);
+    assertAlert(CONFLICT, "node-down d1");
+    assertAlert(UNHEARD, "node-down d1");
+    assertAlert(OVERDUE, "flag-left-set d1");
+    assertAlert(ClusterProblems.datanodeDecommissioned("d1"), "note cluster-attention d1");
+    assertAlert(ClusterProblems.backupRunning(), "note cluster-attention " + POOL);
+    assertAlert(NOT_HEALED, "note cluster-attention " + POOL);
+    assertAlert(Problem.of(ProblemCode.UNKNOWN, "", ""), "cluster-attention " + POOL);
+  }
+
+  private void assertAlert(Problem reported, String alert) {
+    assertThat(found(reported)).containsExactly(alert);
+    assertThat(findings(reported).getFirst().detail())
+        .isEqualTo(reported.title())
+        .doesNotContain("{");
+  }
+
+  @Test
+  void aDatanodeThatIsDownIsOneTroubleHoweverOftenItIsMentioned() {
+    isUp = false;
+
+    assertThat(found(DOWN, UNHEARD, OVERDUE)).containsExactly("node-down d1");
+  }
+
+  @Test
+  void soIsOneWhoseHeartbeatsDoNotArrive() {
+    silences = Map.of("d1", "check the firewall");
+
+    assertThat(found(UNHEARD)).containsExactly("node-down d1");
+  }
+
+  @Test
+  void nobodyIsToldToStartANodeThatTheMastersRefuse() {
+    isUp = false;
+
+    assertThat(found(DOWN, KEPT_OUT)).containsExactly("restore-unfinished d1");
+    assertThat(findings(CONFLICT, DOWN))
+        .extracting(Problem::detail)
+        .containsExactly(CONFLICT.title());
+  }
+
+  @Test
+  void whatCannotBeRepairedIsToldOnceAndAlsoWhileOtherExtentsAreCopied() {
+    degraded = 3;
+    assertThat(found(NOT_HEALED)).containsExactly("replicas-missing " + POOL);
+
+    copies.add(new ClusterStatus.Copy(1, "d1", "repair", 0, 1));
+    assertThat(found(NOT_HEALED)).containsExactly("replicas-missing " + POOL);
+  }
+
+  @Test
+  void aRepairInProgressIsAWarningExceptDuringMaintenance() {
+    degraded = 3;
+    copies.add(new ClusterStatus.Copy(1, "d1", "repair", 0, 1));
+    assertThat(found()).containsExactly("cluster-attention " + POOL);
+
+    mode = NodeMode.MAINTENANCE;
+    assertThat(found()).containsExactly("note cluster-attention " + POOL);
+  }
+
+  @Test
+  void aClusterWithoutUsableSpaceIsNotOk() {
+    nodeSpace = new ClusterStatus.Space(100, 80, 80, 0, 0, 0, 20);
+
+    assertThat(ClusterHealthCheck.of(status()).health().isOk()).isFalse();
+    assertThat(found()).containsExactly("disk-nearly-full " + POOL);
+  }
+
+  @Test
+  void aLeaderThatServesNothingIsCritical() {
+    assertThat(found(ClusterProblems.rollbackDetected("d1")))
+        .containsExactly("masters-rolled-back " + POOL);
+    assertThat(
+            ClusterHealthCheck.of(status(ClusterProblems.rollbackDetected("d1"))).health().state())
+        .isEqualTo(Health.State.FAILED);
+    assertThat(found(ClusterProblems.historyUnconfirmed("d1")))
+        .containsExactly("data-unavailable " + POOL);
+  }
+
+  @Test
+  void withoutAMajorityNothingElseIsBelieved() {
+    isStale = true;
+
+    assertThat(found(KEPT_OUT)).containsExactly("no-majority " + POOL);
+  }
+
+  @Test
+  void fullDisksAreASymptomOfThePool() {
+    var status = status(ClusterProblems.datanodeDiskFull("a", "d1", 90));
+    var inventory =
+        new ClusterInventory(status).of("c", new Volumes(List.of(), 1, false), Instant.EPOCH);
+    var advisor = new Advisor(inventory, _ -> fail("nothing is planned"), List.of());
+
+    assertThat(ClusterHealthCheck.of(status).result(advisor, silences).problems())
+        .extracting(Problem::code, Problem::subjectId)
+        .containsExactly(tuple(ProblemCode.DISK_NEARLY_FULL, status.uuid()));
+  }
+
+  @Test
+  void forFullDisksTheSnapshotThatFreesMostIsOfferedFirstButNeverTheNewest() {
+    var status = status(ClusterProblems.datanodeDiskFull("a", "d1", 90));
+    var volumes =
+        List.of(volume("db", 0), volume("small", 1), volume("large", 2), volume("newest", 3));
+    var inventory =
+        new ClusterInventory(status).of("c", new Volumes(volumes, 1, false), Instant.EPOCH);
+    var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
+    var advisor =
+        new Advisor(
+                inventory,
+                change -> new Plan("", "", change, "", 0, List.of(), steps, List.of(), List.of()),
+                List.of())
+            .withSpaces(
+                Map.of(
+                    "small", new SnapshotSpace("small", 10, 10),
+                    "large", new SnapshotSpace("large", 20, 20),
+                    "newest", new SnapshotSpace("newest", 30, 30)));
+
+    var advice =
+        ClusterHealthCheck.of(status).result(advisor, silences).problems().getFirst().remedies();
+
+    assertThat(advice)
+        .map(ChangeRemedies::change)
+        .containsExactly(new Change.Delete("large"), null, null);
+  }
+
+  @Test
+  void theCommandsOfTheMastersGetTheOptionsThatFindTheCluster() {
+    var status =
+        status(OVERDUE, ClusterProblems.extentsOrphaned(2), ClusterProblems.segmentsHeld(2));
+    var inventory =
+        new ClusterInventory(status).of("c", new Volumes(List.of(), 1, false), Instant.EPOCH);
+    var advisor = new Advisor(inventory, _ -> fail("nothing is planned"), List.of("--host", "c"));
+
+    var problems = ClusterHealthCheck.of(status).result(advisor, silences).problems();
+
+    assertThat(problems).noneMatch(problem -> problem.detail().contains("lumeo"));
+    assertThat(problems)
+        .map(problem -> problem.remedies().getFirst().line())
+        .containsExactly(
+            "End the maintenance: end-maintenance d1 --host c",
+            "List the extents: show-restore --host c",
+            "Get the files back: recover-files --host c");
+  }
+
+  @Test
+  void severalVersionsAreTold() {
+    versions.add(new ClusterStatus.Version("m", Software.CURRENT));
+    versions.add(new ClusterStatus.Version("d1", Software.CURRENT));
+    assertThat(found()).isEmpty();
+
+    versions.add(new ClusterStatus.Version("d2", new Software("0.0.1", ProtocolVersion.CURRENT)));
+    assertThat(found()).containsExactly("note versions-mixed " + POOL);
+  }
+
+  /// The volume `db` at second 0, and after that its snapshots. The uuid is the name.
+  private static VolumeInfo volume(String name, int second) {
+    var options = new VolumeChange.Options(1, 1, false, null, false);
+    var made = Instant.ofEpochSecond(second);
+    var origin = second == 0 ? null : "db";
+    return new VolumeInfo(
+        name,
+        name,
+        origin != null,
+        false,
+        100,
+        options,
+        origin,
+        made,
+        new TreeSet<>(),
+        0,
+        0,
+        0,
+        0,
+        null,
+        1);
+  }
+
+  private List<String> found(Problem... reported) {
+    return findings(reported).stream()
+        .map(it ->
+            (it.severity() == Severity.INFO ? "note " : "") + it.code().id() + " " + it.subject())
+        .toList();
+  }
+
+  private List<Problem> findings(Problem... reported) {
+    return ClusterHealthCheck.of(status(reported)).findings(silences);
+  }
+
+  private ClusterStatus status(Problem... reported) {
+    var told = new DatanodeStatus("d1", "", "h", "z", 1, 1, 0, List.of(), null);
+    var waiting = List.of(new ClusterStatus.Wait(2, "no room"));
+    return new ClusterStatus(
+        "uuid",
+        isStale,
+        Geometry.STANDARD,
+        Timings.STANDARD,
+        new ReplicatedLog.Status("m", "m", 1, 1, List.of(), List.of()),
+        List.of(new ClusterStatus.Datanode(told, isUp, mode, nodeSpace, 0, true, 0)),
+        List.of(),
+        SPACE,
+        new ClusterStatus.Healing(
+            9, degraded, 0, 0, 0, false, 0, copies, waiting, List.of(), List.of()),
+        List.of(reported),
+        versions,
+        List.of());
+  }
+}

@@ -1,0 +1,136 @@
+package io.lumeo.agent;
+
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.state.Database;
+import io.lumeo.state.StateException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Persistent store of the agent's open problems; an input of alerts. Each has the arguments `host`
+/// and `since`.
+///
+/// Safe for use by several threads.
+public final class ProblemStore {
+  private static final String COMPONENT = "troubles";
+  private static final List<String> SCRIPTS =
+      List.of(
+          """
+          CREATE TABLE trouble (
+            host TEXT NOT NULL,
+            code TEXT NOT NULL,
+            object TEXT NOT NULL,
+            reason TEXT NOT NULL,
+            since INTEGER NOT NULL,
+            PRIMARY KEY (host, code, object)
+          ) WITHOUT ROWID;
+          """);
+
+  private final Database database;
+
+  /// Cache of the state file, to avoid queries: the reason by host, code and object. Writer only.
+  private final Map<Key, String> known = new ConcurrentHashMap<>();
+
+  private record Key(String host, ProblemCode code, String object) {}
+
+  private ProblemStore(Database database) {
+    this.database = database;
+  }
+
+  /// The problems in a state file that is open for writing.
+  ///
+  /// @throws StateException if a newer program wrote it
+  public static ProblemStore open(Database database) throws StateException {
+    database.migrate(COMPONENT, SCRIPTS);
+    var problems = new ProblemStore(database);
+    for (var problem : problems.all()) {
+      problems.known.put(
+          new Key(problem.argument("host"), problem.code(), problem.subject()), problem.detail());
+    }
+    return problems;
+  }
+
+  /// The problems in a state file that may be open for reading only.
+  public static ProblemStore view(Database database) {
+    return new ProblemStore(database);
+  }
+
+  /// When a stored problem was first reported.
+  public static Instant since(Problem problem) {
+    return Instant.parse(problem.argument("since"));
+  }
+
+  /// The subject of problems with a policy's snapshots in the trash.
+  public static String trashOf(String policy) {
+    return policy + " trash";
+  }
+
+  /// Opens a problem, or updates the reason of an open one.
+  public void report(String host, ProblemCode code, String object, String reason, Instant now) {
+    if (reason.equals(known.get(new Key(host, code, object)))) {
+      return;
+    }
+    database.write(handle ->
+        handle.execute(
+            "INSERT INTO trouble VALUES (?, ?, ?, ?, ?)"
+                + " ON CONFLICT (host, code, object) DO UPDATE SET reason = excluded.reason",
+            host,
+            code.name(),
+            object,
+            reason,
+            now.toEpochMilli()));
+    known.put(new Key(host, code, object), reason);
+  }
+
+  /// Resolves a problem.
+  public void clear(String host, ProblemCode code, String object) {
+    if (!known.containsKey(new Key(host, code, object))) {
+      return;
+    }
+    database.write(handle ->
+        handle.execute(
+            "DELETE FROM trouble WHERE host = ? AND code = ? AND object = ?",
+            host,
+            code.name(),
+            object));
+    known.remove(new Key(host, code, object));
+  }
+
+  /// Resolves problems of some codes whose objects no longer exist.
+  ///
+  /// @param objects all that is there
+  public void forgetGone(String host, Set<ProblemCode> codes, Set<String> objects) {
+    for (var key : Set.copyOf(known.keySet())) {
+      if (key.host.equals(host) && codes.contains(key.code) && !objects.contains(key.object)) {
+        clear(host, key.code, key.object);
+      }
+    }
+  }
+
+  /// What is wrong on a host, the oldest first.
+  public List<Problem> of(String host) {
+    return all().stream().filter(problem -> problem.argument("host").equals(host)).toList();
+  }
+
+  /// What is wrong anywhere, the oldest first.
+  public List<Problem> all() {
+    return database.read(handle ->
+        handle
+            .select("SELECT * FROM trouble ORDER BY since, host, code, object")
+            .map((row, context) ->
+                Problem.of(
+                        ProblemCode.valueOf(row.getString("code")),
+                        row.getString("object"),
+                        row.getString("reason"))
+                    .withArguments(
+                        Map.of(
+                            "host",
+                            row.getString("host"),
+                            "since",
+                            Instant.ofEpochMilli(row.getLong("since")))))
+            .list());
+  }
+}

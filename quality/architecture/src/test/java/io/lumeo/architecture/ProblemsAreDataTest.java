@@ -1,0 +1,68 @@
+package io.lumeo.architecture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/// Only the CLI spells commands, and no code recognizes Lumeo's own messages (decision 0025).
+class ProblemsAreDataTest {
+  private static final Pattern COMMENT_LINE = Pattern.compile("(?m)^\\s*//.*");
+
+  @Test
+  void onlyTheCliSpellsCommandLines() throws IOException {
+    assertThat(sourcesMatching("(?<![\\w/=])lumeo [a-z\"-]|add\\(\"lumeo\"\\)"))
+        .filteredOn(file ->
+            Stream.of("access/cli", "server", "quality")
+                .noneMatch(module -> file.startsWith(Production.ROOT.resolve(module).normalize())))
+        .map(ProblemsAreDataTest::className)
+        .isNotEmpty()
+        .isSubsetOf(
+            // Magic strings of file formats.
+            "Catalogue",
+            "Uuids",
+            "FolderIndex",
+            // The argument vector of a plan's step, which is not a remedy.
+            "PoolStep");
+  }
+
+  @Test
+  void noCodeBranchesOnTheTextOfAMessage() throws IOException {
+    var text = "(getMessage|\\.message|\\.title)\\(\\)";
+    var test = "(contains|startsWith|endsWith|matches|indexOf|split|toLowerCase)\\(";
+
+    assertThat(sourcesMatching(text + "\\)?\\s*\\." + test + "|matcher\\([^;]{0,40}" + text))
+        .map(ProblemsAreDataTest::className)
+        .isNotEmpty()
+        .isSubsetOf(
+            // The JDK reports some errors, such as ENOSPC, only as text.
+            "Blame",
+            "SmallDisk",
+            "ExitCode",
+            "FullDisk",
+            "RestartingNode",
+            // The message of an outbox entry is an ID.
+            "Alerting");
+  }
+
+  private static List<Path> sourcesMatching(String regex) throws IOException {
+    var pattern = Pattern.compile(regex);
+    var found = new ArrayList<Path>();
+    for (var file : Production.sourceFiles()) {
+      if (pattern.matcher(COMMENT_LINE.matcher(Files.readString(file)).replaceAll("")).find()) {
+        found.add(file);
+      }
+    }
+    return found;
+  }
+
+  private static String className(Path file) {
+    return file.getFileName().toString().replace(".java", "");
+  }
+}
