@@ -196,7 +196,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
     }
   }
 
-  /// Adds a trouble that only a person can mend.
+  /// Adds a problem that only a person can mend.
   ///
   /// @param command shows more of it
   private void add(ProblemCode code, String object, String detail, String command, String remedy) {

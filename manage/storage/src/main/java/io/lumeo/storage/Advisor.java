@@ -83,7 +83,7 @@ public final class Advisor {
 
   /// The same, whose extensions are large enough to bring usage below these limits.
   ///
-  /// @param usedShares 0 to 1, by the trouble that begins there, such as
+  /// @param usedShares 0 to 1, by the problem that begins there, such as
   ///   [ProblemCode#POOL_DATA_FULL]
   public Advisor withUsageLimits(Map<ProblemCode, Double> usedShares) {
     return new Advisor(inventory, planning, options, spaces, shell, Map.copyOf(usedShares));

@@ -67,7 +67,7 @@ class NodesComeAndGoTest {
         .map(Problem::message)
         .singleElement()
         .asString()
-        .contains("maintenance datanode-1 --stop");
+        .contains("end-maintenance datanode-1");
     it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.IN_SERVICE));
     assertThat(it.status().problems()).isEmpty();
   }

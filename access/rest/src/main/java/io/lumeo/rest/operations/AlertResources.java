@@ -60,7 +60,7 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
 
   /// Something that is wrong, is about to be, or was lately.
   ///
-  /// @param id the same for the same trouble, for ever
+  /// @param id the same for the same problem, for ever
   /// @param system whose it is; empty when it is none's
   /// @param subject the uuid of the pool or volume that it is about, or null
   /// @param object as people name it, or empty

@@ -152,6 +152,10 @@ public record Alert(
     return Records.with(this, Map.of("term", newTerm, "problem", problem.withRemedies(remedies)));
   }
 
+  Alert withSeverity(Severity severity) {
+    return Records.with(this, "problem", problem.withSeverity(severity));
+  }
+
   Alert told(@Nullable Announcement what) {
     return with(level, risingSince, fallingSince, changedAt, firings, what);
   }

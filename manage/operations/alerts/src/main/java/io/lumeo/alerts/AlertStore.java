@@ -122,7 +122,7 @@ public final class AlertStore {
       try {
         alerts.add(AlertJson.stored(body, Alert.class));
       } catch (InvalidJson e) {
-        // Another version wrote it. If the trouble lasts, the next evaluation raises it again.
+        // Another version wrote it. If the problem lasts, the next evaluation raises it again.
         LOG.log(Level.WARNING, "a stored alert cannot be read and is dropped: " + e.getMessage());
       }
     }

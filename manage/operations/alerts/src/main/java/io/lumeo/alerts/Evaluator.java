@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 /// The alerts of a host that is down or not yet polled stay as they are. When a host answers and a
 /// subject is no longer on it, the subject's alerts end.
 ///
-/// Of the alerts of one trouble only the gravest is shown and announced: see [Inhibition]. Notes,
-/// of severity `info`, are listed and never announced.
+/// Of the alerts of one cause only the gravest is shown and announced: see [Inhibition]. Notes, of
+/// severity `info`, are listed and never announced.
 public final class Evaluator {
   private static final Duration FLAPPING_WINDOW = Duration.ofDays(1);
   private static final int MOST_DOUBLINGS = 5;
@@ -167,6 +167,9 @@ public final class Evaluator {
       if (!isUnknowable || seen.containsKey(Key.of(alert)) || !rules.containsKey(alert.rule())) {
         var what = seen.get(Key.of(alert));
         var next = step(alert, what, isOfAny(alert, changed));
+        if (rules.containsKey(next.rule())) {
+          next = next.withSeverity(severity(next));
+        }
         alerts.add(next.advised(remedies.term(next), advice(next, what, remedies)));
       } else {
         alerts.add(alert);

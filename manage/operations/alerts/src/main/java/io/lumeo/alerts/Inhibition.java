@@ -7,13 +7,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.BinaryOperator;
 
-/// Alert inhibition: several rules see one trouble, such as a pool that fills, and the gravest of
+/// Alert inhibition: several rules see one cause, such as a pool that fills, and the gravest of
 /// their alerts hides the others. As in Alertmanager, a silenced alert still inhibits.
 ///
 /// @param rules those in force, by name
 record Inhibition(Map<String, Rule> rules) {
-  /// The rules of each trouble. Of two alerts with the same severity the earlier one leads.
-  private static final List<List<String>> TROUBLES =
+  /// The rules of each cause. Of two alerts with the same severity the earlier one leads.
+  private static final List<List<String>> RULES_BY_CAUSE =
       List.of(
           List.of(
               "PoolOutOfSpace",
@@ -33,7 +33,7 @@ record Inhibition(Map<String, Rule> rules) {
               "SnapshotNotExtended"),
           List.of("GroupCannotExtend", "GroupFull"));
 
-  /// One alert for each trouble. Alerts of rules that are not in force are left out.
+  /// One alert for each cause. Alerts of rules that are not in force are left out.
   List<Alert> leading(List<Alert> alerts) {
     var gravest =
         BinaryOperator.minBy(
@@ -41,11 +41,11 @@ record Inhibition(Map<String, Rule> rules) {
                 .thenComparing(
                     alert -> rule(alert).severity(alert.labels(), alert.level()),
                     Comparator.reverseOrder())
-                .thenComparingInt(alert -> kin(alert).indexOf(symptom(alert))));
+                .thenComparingInt(alert -> kin(alert).indexOf(ruleKey(alert))));
     var leading = new LinkedHashMap<List<?>, Alert>();
     for (var alert : alerts) {
       if (rules.containsKey(alert.rule())) {
-        leading.merge(trouble(alert), alert, gravest);
+        leading.merge(cause(alert), alert, gravest);
       }
     }
     return List.copyOf(leading.values());
@@ -64,7 +64,7 @@ record Inhibition(Map<String, Rule> rules) {
     return Objects.requireNonNull(rules.get(alert.rule()));
   }
 
-  private static List<?> trouble(Alert alert) {
+  private static List<?> cause(Alert alert) {
     var kin = kin(alert);
     return kin.isEmpty() || alert.subject().isEmpty()
         ? List.of(alert.rule(), alert.labels())
@@ -72,11 +72,14 @@ record Inhibition(Map<String, Rule> rules) {
   }
 
   private static List<String> kin(Alert alert) {
-    var symptom = symptom(alert);
-    return TROUBLES.stream().filter(kin -> kin.contains(symptom)).findFirst().orElse(List.of());
+    var ruleKey = ruleKey(alert);
+    return RULES_BY_CAUSE.stream()
+        .filter(kin -> kin.contains(ruleKey))
+        .findFirst()
+        .orElse(List.of());
   }
 
-  private static String symptom(Alert alert) {
+  private static String ruleKey(Alert alert) {
     return alert.rule() + ("metadata".equals(alert.labels().get("resource")) ? " metadata" : "");
   }
 }

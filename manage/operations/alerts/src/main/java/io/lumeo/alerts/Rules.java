@@ -60,7 +60,7 @@ public final class Rules {
     return limits;
   }
 
-  /// The row of a trouble.
+  /// The default rule of one of the [ProblemCode#alerts].
   @SuppressWarnings("EnumOrdinal") // the list is in the order of the enum
   public static Rule of(ProblemCode code) {
     return ALL.get(code.ordinal());

@@ -16,7 +16,7 @@ import java.util.Optional;
 ///
 /// A status is the worst of the health that the driver reports, a pool's usage, and the conditions
 /// of alerts that hold now. Hold times delay notifications only. Silenced alerts count: a silence
-/// stops messages, not the trouble.
+/// stops messages, not the problem.
 public final class StatusBoard {
   private final List<Rule> rules;
   private final Map<String, Status> systems = new HashMap<>();

@@ -81,6 +81,8 @@ class RemediesTest {
     var full = look(AlertState.empty(), List.of());
     assertThat(poolDataFull(full).text().next()).startsWith("extend-pool-data db1:vg0/pool0 60G");
     var alert = poolDataFull(full).alert();
+    assertThat(alert.problem().code()).isEqualTo(ProblemCode.POOL_DATA_FULL);
+    assertThat(alert.problem().severity()).isEqualTo(poolDataFull(full).severity());
     assertThat(Samples.stored(alert, Alert.class).remedies())
         .extracting(ChangeRemedies::change)
         .containsExactly(new Change.ExtendPoolData("pool-uuid", 60L << 30));

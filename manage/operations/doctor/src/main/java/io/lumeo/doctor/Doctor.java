@@ -68,7 +68,7 @@ public final class Doctor {
             : planned);
   }
 
-  /// Whether a trouble is ignored when a Lumeo growth rule extends its subject.
+  /// Whether a problem is ignored when a Lumeo growth rule extends its subject.
   public static boolean isCuredByGrowth(ProblemCode code, boolean isNote) {
     return switch (code) {
       case POOL_OVER_PROVISIONED -> !isNote;
