@@ -161,4 +161,4 @@ tests:
             exp_annotations:
               summary: The newest copies on b of policy n's snapshots on db1 are 2d 0h 0m 0s old
               description: If that host is lost, so is all that was written since.
-              next_steps: "lumeo policy show n # only looks\nIf no snapshots were made, mend that first; else see why copying fails or takes so long.\nlumeo audit list --verb snapshot.copy # only looks"
+              next_steps: "lumeo policy show 'n' # only looks\nIf no snapshots were made, mend that first; else see why copying fails or takes so long.\nlumeo audit list --verb snapshot.copy # only looks"
