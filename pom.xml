@@ -93,6 +93,7 @@
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
     <ratis.version>3.3.0</ratis.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <aws-sdk.version>2.59.7</aws-sdk.version>
 
     <!-- Tests -->
     <junit.version>6.1.3</junit.version>
@@ -290,6 +291,13 @@
         <groupId>com.networknt</groupId>
         <artifactId>json-schema-validator</artifactId>
         <version>${json-schema-validator.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>bom</artifactId>
+        <version>${aws-sdk.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>org.junit.jupiter</groupId>

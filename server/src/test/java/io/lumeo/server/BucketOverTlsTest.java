@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -65,9 +64,7 @@ class BucketOverTlsTest {
             "secret");
     try (var store =
         S3Store.open(
-            BucketUrl.parse("s3://backups"),
-            name -> Optional.ofNullable(variables.get(name)),
-            InstantSource.system())) {
+            BucketUrl.parse("s3://backups"), name -> Optional.ofNullable(variables.get(name)))) {
       return store.list("");
     }
   }

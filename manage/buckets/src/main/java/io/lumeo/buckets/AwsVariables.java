@@ -1,7 +1,5 @@
 package io.lumeo.buckets;
 
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.Denied;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -12,13 +10,27 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentials;
+import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.endpoints.S3EndpointProvider;
 
-/// The `AWS_*` environment variables, with the meanings that Amazon's tools give them. No message
-/// repeats a value that may hold a secret.
+/// Configures the AWS SDK from the `AWS_*` and proxy variables, as the AWS CLI reads them. Where
+/// one is not set, the SDK's defaults apply: profiles, single sign-on, container and instance
+/// roles. No error message repeats a value that may hold a secret.
 final class AwsVariables {
   private final Function<String, Optional<String>> environment;
 
@@ -26,30 +38,64 @@ final class AwsVariables {
     this.environment = environment;
   }
 
-  RequestSigner signer() throws StorageFailure {
+  /// A builder with the credentials, region, endpoint and HTTP client set.
+  S3ClientBuilder clientBuilder() throws InvalidArgument {
+    var http =
+        Apache5HttpClient.builder()
+            .connectionTimeout(Duration.ofSeconds(10))
+            .socketTimeout(Duration.ofMinutes(1))
+            .proxyConfiguration(proxy());
+    if (usesTls()) {
+      trust().ifPresent(factory -> http.tlsTrustManagersProvider(factory::getTrustManagers));
+    }
+    var client = S3Client.builder().httpClientBuilder(http).region(region());
+    credentials().map(StaticCredentialsProvider::create).ifPresent(client::credentialsProvider);
+    if (endpoint().isPresent()) {
+      client.endpointOverride(origin(endpoint().get()));
+    }
+    // Servers other than Amazon's rarely have a DNS name for each bucket.
+    var standard = S3EndpointProvider.defaultProvider();
+    return client.endpointProvider(request ->
+        standard.resolveEndpoint(
+            request.toBuilder().forcePathStyle(request.endpoint() != null).build()));
+  }
+
+  private Optional<AwsCredentials> credentials() throws InvalidArgument {
     var id = word("AWS_ACCESS_KEY_ID");
     var secret = environment.apply("AWS_SECRET_ACCESS_KEY");
+    var token = word("AWS_SESSION_TOKEN");
     if (id.isEmpty() || secret.isEmpty()) {
-      throw new Denied(
-          "there is no key for S3; export AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and AWS_ENDPOINT_URL unless it is Amazon's");
+      return Optional.empty();
     }
-    return new RequestSigner(id.get(), secret.get(), word("AWS_SESSION_TOKEN"), region());
+    return Optional.of(
+        token.isPresent()
+            ? AwsSessionCredentials.create(id.get(), secret.get(), token.get())
+            : AwsBasicCredentials.create(id.get(), secret.get()));
   }
 
-  /// The URL of a bucket, without a slash at its end. Amazon has the bucket in the host name,
-  /// unless a dot in it would not match the certificate; all others have it in the path.
-  String urlOf(String bucket) throws InvalidArgument {
-    var endpoint = endpoint();
-    if (endpoint.isPresent()) {
-      return origin(endpoint.get()) + "/" + bucket;
+  /// The SDK reads `http_proxy` and `no_proxy` itself, but not `https_proxy` for a plain HTTP
+  /// proxy.
+  private ProxyConfiguration proxy() throws InvalidArgument {
+    var proxy = ProxyConfiguration.builder();
+    var variable = first("https_proxy", "HTTPS_PROXY");
+    if (usesTls() && variable.isPresent()) {
+      try {
+        var url = new URI(variable.get());
+        proxy.endpoint(
+            new URI(url.getScheme(), null, url.getHost(), url.getPort(), null, null, null));
+        var user = Objects.requireNonNullElse(url.getUserInfo(), "").split(":", 2);
+        if (user.length == 2) {
+          proxy.username(user[0]).password(user[1]);
+        }
+      } catch (URISyntaxException _) {
+        throw new InvalidArgument(
+            "https_proxy is not a URL; write http://[USER:PASSWORD@]HOST:PORT");
+      }
     }
-    var host = "s3.%s.amazonaws.com".formatted(region());
-    return bucket.contains(".")
-        ? "https://%s/%s".formatted(host, bucket)
-        : "https://%s.%s".formatted(bucket, host);
+    return proxy.build();
   }
 
-  boolean usesTls() {
+  private boolean usesTls() {
     return endpoint().filter(url -> url.startsWith("http:")).isEmpty();
   }
 
@@ -58,7 +104,7 @@ final class AwsVariables {
   }
 
   /// Trusts the certificates of `AWS_CA_BUNDLE` alone; empty for the system's.
-  Optional<SSLContext> trust() throws InvalidArgument {
+  private Optional<TrustManagerFactory> trust() throws InvalidArgument {
     var file = environment.apply("AWS_CA_BUNDLE");
     if (file.isEmpty()) {
       return Optional.empty();
@@ -71,9 +117,7 @@ final class AwsVariables {
       }
       var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       factory.init(trusted);
-      var context = SSLContext.getInstance("TLS");
-      context.init(null, factory.getTrustManagers(), null);
-      return Optional.of(context);
+      return Optional.of(factory);
     } catch (IOException | GeneralSecurityException e) {
       throw new InvalidArgument(
           "AWS_CA_BUNDLE names %s, which cannot be read (%s); name a PEM file of certificates"
@@ -81,16 +125,13 @@ final class AwsVariables {
     }
   }
 
-  /// Without a default port, which the HTTP client leaves out of the signed `Host` header.
-  private static String origin(String endpoint) throws InvalidArgument {
+  private static URI origin(String endpoint) throws InvalidArgument {
     try {
       var url = new URI(endpoint);
       if (endpoint.matches("https?://[^/@?#]+/?")
           && url.getHost() != null
           && url.getPort() < 65536) {
-        boolean isDefault =
-            url.getPort() < 0 || url.getPort() == (url.getScheme().equals("http") ? 80 : 443);
-        return url.getScheme() + "://" + url.getHost() + (isDefault ? "" : ":" + url.getPort());
+        return url;
       }
     } catch (URISyntaxException _) {
       // It is refused with the same words.
@@ -99,12 +140,20 @@ final class AwsVariables {
         "AWS_ENDPOINT_URL is no endpoint; write https://HOST[:PORT], without a key, a bucket or a path");
   }
 
-  private String region() throws InvalidArgument {
-    var region = first("AWS_REGION", "AWS_DEFAULT_REGION").orElse("us-east-1");
+  private Region region() throws InvalidArgument {
+    var region = first("AWS_REGION", "AWS_DEFAULT_REGION").orElseGet(AwsVariables::regionOfProfile);
     if (!region.matches("[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?")) {
       throw new InvalidArgument("AWS_REGION is no region; write one such as eu-central-1");
     }
-    return region;
+    return Region.of(region);
+  }
+
+  private static String regionOfProfile() {
+    try {
+      return new AwsProfileRegionProvider().getRegion().id();
+    } catch (SdkClientException _) {
+      return "us-east-1"; // the profile has none
+    }
   }
 
   /// A value that goes into a header.

@@ -10,45 +10,42 @@ import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Unreachable;
 import io.lumeo.storage.Words;
 import java.io.IOException;
-import java.net.ConnectException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodySubscribers;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.TrustManager;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.xml.stream.XMLStreamException;
+import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.retries.StandardRetryStrategy;
+import software.amazon.awssdk.retries.api.BackoffStrategy;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.DeleteObjectRequest;
+import software.amazon.awssdk.services.s3.model.GetObjectRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/// An [ObjectStore] in a bucket of any S3. Every request is idempotent, so one that fails for a
-/// passing reason is repeated. Answers are bounded in size and time; redirects are not followed.
+/// An [ObjectStore] in a bucket of any S3 server, on the AWS SDK. The server is not trusted:
+/// responses are bounded in size and time. Thread-safe.
 public final class S3Store implements ObjectStore, AutoCloseable {
   private static final int ATTEMPTS = 7;
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(250);
-  private static final Duration CONNECTING = Duration.ofSeconds(10);
-  private static final Duration ANSWERING = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int SLOWEST_BYTES_PER_SECOND = 32 << 10;
   private static final int MAX_ERROR_BYTES = 64 << 10;
   private static final int MAX_PAGE_BYTES = 4 << 20;
@@ -62,53 +59,60 @@ public final class S3Store implements ObjectStore, AutoCloseable {
   /// The heap that a listed object takes besides its key.
   private static final int LISTED_BYTES = 100;
 
-  private static final Set<Integer> PASSING_STATUSES = Set.of(408, 429, 500, 502, 503, 504);
-  private static final Set<String> PASSING_CODES =
-      Set.of("RequestTimeout", "OperationAborted", "BadDigest", "XAmzContentSHA256Mismatch");
-  private static final byte[] NOTHING = {};
+  private static final Set<Integer> RETRIED_STATUSES = Set.of(408, 429, 500, 502, 503, 504);
+  private static final Set<String> RETRIED_CODES =
+      Set.of(
+          "RequestTimeout",
+          "RequestTimeTooSkewed",
+          "OperationAborted",
+          "BadDigest",
+          "XAmzContentSHA256Mismatch");
 
   private final BucketUrl place;
-  private final String bucketUrl;
-  private final RequestSigner signer;
-  private final InstantSource clock;
-  private final Duration firstPause;
-  private final HttpClient http;
+  private final S3Client client;
+  private final Duration timeout;
 
-  S3Store(BucketUrl place, AwsVariables variables, InstantSource clock, Duration firstPause)
-      throws StorageFailure {
+  /// @param timeout of one attempt, not counting the time that its bytes take on a slow link
+  S3Store(BucketUrl place, AwsVariables variables, BackoffStrategy backoff, Duration timeout)
+      throws InvalidArgument {
     this.place = place;
-    this.clock = clock;
-    this.firstPause = firstPause;
-    signer = variables.signer();
-    bucketUrl = variables.urlOf(place.bucket());
-    var client =
-        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECTING);
-    if (variables.usesTls()) {
-      variables.trust().ifPresent(client::sslContext);
-    } else {
-      client.sslContext(trustingNobody()).sslParameters(new SSLParameters());
-    }
-    http = client.build();
-  }
-
-  /// The HTTP client wants one even without TLS, and would read the system's authorities for it.
-  private static SSLContext trustingNobody() {
+    this.timeout = timeout;
+    var retries =
+        StandardRetryStrategy.builder()
+            .useClientDefaults(false)
+            .maxAttempts(ATTEMPTS)
+            .backoffStrategy(backoff)
+            .throttlingBackoffStrategy(backoff)
+            .circuitBreakerEnabled(false)
+            .retryOnException(S3Store::isTransient)
+            .build();
     try {
-      var context = SSLContext.getInstance("TLS");
-      context.init(new KeyManager[0], new TrustManager[0], null);
-      return context;
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException(e);
+      client =
+          variables
+              .clientBuilder()
+              // Content-MD5 is the one checksum that every S3 server verifies.
+              .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+              .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+              .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
+              .overrideConfiguration(
+                  all -> all.retryStrategy(retries).addExecutionInterceptor(new ResponseLimit()))
+              .build();
+    } catch (SdkException | IllegalArgumentException e) {
+      throw new InvalidArgument(
+          "the AWS configuration is invalid (%s); correct the profile or the AWS_* variables"
+              .formatted(describe(e)));
     }
   }
 
-  /// A client with the endpoint, region and key of the `AWS_*` variables. Nothing is sent yet.
+  /// Creates a client. Nothing is sent yet.
   ///
-  /// @throws StorageFailure if a variable is missing or malformed
-  public static S3Store open(
-      BucketUrl place, Function<String, Optional<String>> environment, InstantSource clock)
-      throws StorageFailure {
-    return new S3Store(place, new AwsVariables(environment), clock, FIRST_PAUSE);
+  /// @param environment the variables that take precedence over the AWS profile
+  /// @throws InvalidArgument if a variable or the profile is malformed
+  public static S3Store open(BucketUrl place, Function<String, Optional<String>> environment)
+      throws InvalidArgument {
+    var backoff =
+        BackoffStrategy.exponentialDelayHalfJitter(Duration.ofMillis(250), Duration.ofSeconds(20));
+    return new S3Store(place, new AwsVariables(environment), backoff, TIMEOUT);
   }
 
   @Override
@@ -118,42 +122,71 @@ public final class S3Store implements ObjectStore, AutoCloseable {
 
   @Override
   public void put(String key, byte[] content) throws StorageFailure {
-    expectSuccess("write " + key, send("PUT", urlOf(key), content, 0));
+    var request =
+        PutObjectRequest.builder()
+            .bucket(place.bucket())
+            .key(place.prefix() + key)
+            .contentMD5(md5(content))
+            .overrideConfiguration(limits(content.length, 0));
+    try {
+      client.putObject(request.build(), RequestBody.fromBytes(content));
+    } catch (RuntimeException e) {
+      throw failure("write " + key, e);
+    }
   }
 
   @Override
   public Optional<byte[]> get(String key, int maxBytes) throws StorageFailure {
-    var answer = send("GET", urlOf(key), NOTHING, maxBytes);
-    if (isNoSuchKey(answer)) {
+    var request =
+        GetObjectRequest.builder()
+            .bucket(place.bucket())
+            .key(place.prefix() + key)
+            .overrideConfiguration(limits(0, maxBytes));
+    try {
+      var content = client.getObjectAsBytes(request.build()).asByteArrayUnsafe();
+      if (content.length > maxBytes) {
+        throw new ResponseLimit.ExceededException();
+      }
+      return Optional.of(content);
+    } catch (NoSuchKeyException _) {
       return Optional.empty();
+    } catch (RuntimeException e) {
+      throw failure("read " + key, e);
     }
-    expectSuccess("read " + key, answer);
-    if (answer.body().length > maxBytes) {
-      throw tooLarge(urlOf(key));
-    }
-    return Optional.of(answer.body());
   }
 
   @Override
   public List<Listed> list(String prefix) throws StorageFailure {
     var whole = place.prefix() + prefix;
     var objects = new ArrayList<Listed>();
-    var token = "";
+    var request =
+        ListObjectsV2Request.builder()
+            .bucket(place.bucket())
+            .prefix(whole)
+            .overrideConfiguration(limits(0, MAX_PAGE_BYTES));
     long bytes = 0;
     for (int pages = 0; pages < MAX_PAGES && bytes < MAX_LISTING_BYTES; pages++) {
-      var page = page(token + "list-type=2&prefix=" + RequestSigner.encode(whole));
-      for (var object : page.objects()) {
+      var page = page(request.build());
+      for (var object : page.contents()) {
+        if (object.key() == null || object.size() == null || object.lastModified() == null) {
+          throw noListing("an object has no key, size or time");
+        }
         if (!object.key().startsWith(whole)) {
           throw noListing("it has a key that was not asked for");
         }
         var key = object.key().substring(place.prefix().length());
         bytes += LISTED_BYTES + 2L * key.length();
-        objects.add(new Listed(key, object.sizeBytes(), object.modifiedAt()));
+        objects.add(new Listed(key, object.size(), object.lastModified()));
       }
-      if (page.next().isEmpty()) {
+      // The SDK's paginator would accept a listing that is cut short, and chunks in use would be
+      // freed.
+      if (Boolean.FALSE.equals(page.isTruncated())) {
         return objects;
       }
-      token = "continuation-token=" + RequestSigner.encode(page.next().get()) + "&";
+      if (page.nextContinuationToken() == null) {
+        throw noListing("it has neither an end nor a continuation token");
+      }
+      request.continuationToken(page.nextContinuationToken());
     }
     throw new CommandFailed(
         "the listing of %s/%s has not ended after %d objects; use another prefix"
@@ -162,68 +195,41 @@ public final class S3Store implements ObjectStore, AutoCloseable {
 
   @Override
   public void delete(String key) throws StorageFailure {
-    var answer = send("DELETE", urlOf(key), NOTHING, 0);
-    if (!isNoSuchKey(answer)) {
-      expectSuccess("delete " + key, answer);
+    var request =
+        DeleteObjectRequest.builder()
+            .bucket(place.bucket())
+            .key(place.prefix() + key)
+            .overrideConfiguration(limits(0, 0));
+    try {
+      client.deleteObject(request.build());
+    } catch (NoSuchKeyException _) {
+      // It is already gone.
+    } catch (RuntimeException e) {
+      throw failure("delete " + key, e);
     }
   }
 
-  /// Ends the connections, and any request under way.
+  /// Closes the connections.
   @Override
   public void close() {
-    http.shutdownNow();
+    client.close();
   }
 
-  private URI urlOf(String key) {
-    return URI.create(
-        bucketUrl + "/" + RequestSigner.encode(place.prefix() + key).replace("%2F", "/"));
-  }
-
-  private S3Xml.Page page(String query) throws StorageFailure {
-    var answer = send("GET", URI.create(bucketUrl + "/?" + query), NOTHING, MAX_PAGE_BYTES);
-    expectSuccess("list objects", answer);
+  private ListObjectsV2Response page(ListObjectsV2Request request) throws StorageFailure {
     try {
-      return S3Xml.page(answer.body());
-    } catch (XMLStreamException e) {
-      throw noListing(String.valueOf(e.getMessage()));
+      return client.listObjectsV2(request);
+    } catch (RuntimeException e) {
+      throw failure("list objects", e);
     }
   }
 
-  /// The first answer that repeating would not change. Pauses double, with jitter.
-  private HttpResponse<byte[]> send(String method, URI url, byte[] content, int maxBytes)
-      throws StorageFailure {
-    for (int attempt = 1; ; attempt++) {
-      String trouble;
-      try {
-        var answer = exchange(request(method, url, content), content.length, maxBytes);
-        if (!isPassing(answer)) {
-          return answer;
-        }
-        trouble = status(answer);
-      } catch (ConnectException _) {
-        trouble = "the host is unknown or accepts no connection"; // the JDK gives no message
-      } catch (IOException e) {
-        trouble =
-            Words.printable(
-                Objects.requireNonNullElse(e.getMessage(), "the connection was closed"));
-      }
-      if (attempt == ATTEMPTS) {
-        throw new Unreachable(
-            "%s has failed %d times at %s: %s; check AWS_ENDPOINT_URL and the network, then try again"
-                .formatted(name(), ATTEMPTS, bucketUrl, trouble));
-      }
-      long pause = firstPause.toNanos() << (attempt - 1);
-      LockSupport.parkNanos(pause / 2 + ThreadLocalRandom.current().nextLong(pause / 2 + 1));
-    }
-  }
-
-  private HttpRequest request(String method, URI url, byte[] content) {
-    var request = HttpRequest.newBuilder(url).method(method, BodyPublishers.ofByteArray(content));
-    signer.headers(method, url, content, clock.instant()).forEach(request::header);
-    if (method.equals("PUT")) {
-      request.header("content-md5", md5(content)); // not every S3 checks the signed sum
-    }
-    return request.build();
+  private AwsRequestOverrideConfiguration limits(long sentBytes, int maxBytes) {
+    int limit = Math.max(maxBytes, MAX_ERROR_BYTES);
+    return AwsRequestOverrideConfiguration.builder()
+        .putExecutionAttribute(ResponseLimit.MAX_BYTES, limit)
+        .apiCallAttemptTimeout(
+            timeout.plusSeconds((sentBytes + maxBytes) / SLOWEST_BYTES_PER_SECOND))
+        .build();
   }
 
   private static String md5(byte[] content) {
@@ -234,68 +240,82 @@ public final class S3Store implements ObjectStore, AutoCloseable {
     }
   }
 
-  /// One attempt. The deadline is ours, since the client's own ends with the headers.
-  ///
-  /// @throws IOException if another attempt may succeed
-  private HttpResponse<byte[]> exchange(HttpRequest request, int sentBytes, int maxBytes)
-      throws IOException, StorageFailure {
-    long limit = Math.max(maxBytes, MAX_ERROR_BYTES);
-    var announced = new AtomicLong();
-    var answer =
-        http.sendAsync(
-            request,
-            head -> {
-              announced.set(head.headers().firstValueAsLong("content-length").orElse(0));
-              return BodySubscribers.limiting(BodySubscribers.ofByteArray(), limit);
-            });
-    long seconds = ANSWERING.toSeconds() + (sentBytes + limit) / SLOWEST_BYTES_PER_SECOND;
-    try {
-      return answer.get(seconds, TimeUnit.SECONDS);
-    } catch (TimeoutException e) {
-      throw new IOException("no whole answer in %d s".formatted(seconds), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new Cancelled("a request to %s was interrupted".formatted(name()));
-    } catch (ExecutionException e) {
-      if (announced.get() > limit) {
-        throw tooLarge(request.uri());
-      }
-      for (var cause = e.getCause(); cause != null; cause = cause.getCause()) {
-        if (cause instanceof CertificateException) {
-          throw new Denied(
-              "the certificate of %s is not trusted (%s); if its authority is your own, name that one's PEM file in AWS_CA_BUNDLE"
-                  .formatted(bucketUrl, Words.printable(String.valueOf(cause.getMessage()))));
-        }
-      }
-      throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
-    } finally {
-      answer.cancel(true);
+  private StorageFailure failure(String action, RuntimeException error) {
+    var failed = "cannot %s in %s: ".formatted(action, name());
+    if (Thread.currentThread().isInterrupted()) {
+      return new Cancelled(failed + "interrupted");
     }
-  }
-
-  private static boolean isPassing(HttpResponse<byte[]> answer) {
-    return PASSING_STATUSES.contains(answer.statusCode()) || PASSING_CODES.contains(code(answer));
-  }
-
-  private static boolean isNoSuchKey(HttpResponse<byte[]> answer) {
-    return code(answer).equals("NoSuchKey");
-  }
-
-  private static String code(HttpResponse<byte[]> answer) {
-    return answer.statusCode() / 100 == 2 ? "" : S3Xml.errorCode(answer.body());
-  }
-
-  private static String status(HttpResponse<byte[]> answer) {
-    return (answer.statusCode() + " " + code(answer)).strip();
-  }
-
-  private void expectSuccess(String what, HttpResponse<byte[]> answer) throws StorageFailure {
-    if (answer.statusCode() / 100 == 2) {
-      return;
+    if (error instanceof S3Exception response) {
+      return refusal(failed, response);
     }
+    var causes = causes(error);
+    var reason = describe(causes.getLast());
+    if (causes.stream().anyMatch(ResponseLimit.ExceededException.class::isInstance)) {
+      return new StorageFailure.Damaged(
+          failed + "the response is larger than Lumeo has written; find out who else writes there");
+    }
+    if (isUntrusted(error)) {
+      return new Denied(
+          failed
+              + "the server's certificate is not trusted (%s); if its CA is your own, name its PEM file in AWS_CA_BUNDLE"
+                  .formatted(reason));
+    }
+    if (isTransient(error)) {
+      return new Unreachable(
+          failed + reason + "; check AWS_ENDPOINT_URL and the network, then try again");
+    }
+    if (causes.stream().anyMatch(XMLStreamException.class::isInstance)) {
+      return noListing(reason);
+    }
+    return new Denied(
+        failed
+            + reason
+            + "; export AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or choose a profile with AWS_PROFILE");
+  }
+
+  /// Unlike the SDK's default, this retries a damaged upload, and not an untrusted certificate.
+  private static boolean isTransient(Throwable error) {
+    if (error instanceof S3Exception response) {
+      return RETRIED_STATUSES.contains(response.statusCode())
+          || RETRIED_CODES.contains(code(response));
+    }
+    return !isUntrusted(error)
+        && causes(error).stream()
+            .anyMatch(e -> e instanceof IOException || e instanceof ApiCallAttemptTimeoutException);
+  }
+
+  private static boolean isUntrusted(Throwable error) {
+    return causes(error).stream()
+        .anyMatch(
+            e -> e instanceof CertificateException || e instanceof SSLPeerUnverifiedException);
+  }
+
+  private static List<Throwable> causes(Throwable error) {
+    return Stream.iterate(error, Objects::nonNull, Throwable::getCause).toList();
+  }
+
+  private static String describe(Throwable error) {
+    return Words.printable(
+        Objects.requireNonNullElse(error.getMessage(), "the connection was closed"));
+  }
+
+  /// Empty if the response has none, as that of a proxy.
+  private static String code(S3Exception response) {
+    var code = response.awsErrorDetails().errorCode();
+    return code != null && code.matches("[A-Za-z0-9.]{1,64}") ? code : "";
+  }
+
+  /// Leaves out the server's message, which can repeat the request with its session token.
+  private static StorageFailure refusal(String failed, S3Exception response) {
     var said =
-        "cannot %s in %s: %s answers %s; ".formatted(what, name(), bucketUrl, status(answer));
-    throw switch (code(answer)) {
+        failed
+            + "the server answers %d %s".formatted(response.statusCode(), code(response)).strip()
+            + "; ";
+    if (isTransient(response) && !response.isClockSkewException()) {
+      return new Unreachable(
+          said + "it has failed %d times, so try again later".formatted(ATTEMPTS));
+    }
+    return switch (code(response)) {
       case "NoSuchBucket" -> new NotFound(said + "make the bucket first, with any S3 client");
       case "InvalidAccessKeyId" ->
           new Denied(said + "check AWS_ACCESS_KEY_ID and AWS_ENDPOINT_URL");
@@ -309,7 +329,11 @@ public final class S3Store implements ObjectStore, AutoCloseable {
               said
                   + "set AWS_REGION to "
                   + Words.printable(
-                      answer.headers().firstValue("x-amz-bucket-region").orElse("the bucket's")));
+                      response
+                          .awsErrorDetails()
+                          .sdkHttpResponse()
+                          .firstMatchingHeader("x-amz-bucket-region")
+                          .orElse("the bucket's")));
       case "InvalidObjectState" -> new CommandFailed(said + "bring it back from the archive first");
       case "" -> new CommandFailed(said + "check that AWS_ENDPOINT_URL names an S3");
       default -> new CommandFailed(said + "look that up in the provider's manual");
@@ -319,11 +343,6 @@ public final class S3Store implements ObjectStore, AutoCloseable {
   private CommandFailed noListing(String why) {
     return new CommandFailed(
         "the answer of %s is no listing (%s); check that AWS_ENDPOINT_URL names an S3"
-            .formatted(bucketUrl, Words.printable(why)));
-  }
-
-  private static CommandFailed tooLarge(URI url) {
-    return new StorageFailure.Damaged(
-        "%s is larger than Lumeo has written it; find out who else writes there".formatted(url));
+            .formatted(name(), why));
   }
 }

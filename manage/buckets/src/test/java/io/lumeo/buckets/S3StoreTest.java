@@ -9,25 +9,32 @@ import com.sun.net.httpserver.HttpServer;
 import io.lumeo.buckets.ObjectStore.Listed;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Unreachable;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Scanner;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.retries.api.BackoffStrategy;
 
-/// The client before a server that answers by a script, and its signer against the worked examples
-/// of Amazon's reference for Signature Version 4.
+/// The client against a server that answers by a script.
 class S3StoreTest {
   private static final String SECRET = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
   private static final String TOKEN = "a-session-token";
@@ -51,6 +58,7 @@ class S3StoreTest {
       new AwsVariables(name -> Optional.ofNullable(variables.get(name)));
   private HttpServer server;
   private S3Store store;
+  private volatile String authorization;
 
   private record Answer(int status, String body) {}
 
@@ -60,7 +68,12 @@ class S3StoreTest {
     server.createContext("/", this::answer);
     server.start();
     variables.put("AWS_ENDPOINT_URL", "http://127.0.0.1:" + server.getAddress().getPort());
-    store = new S3Store(BucketUrl.parse("s3://backups/a+b/"), aws, () -> NOW, Duration.ZERO);
+    store =
+        new S3Store(
+            BucketUrl.parse("s3://backups/a+b/"),
+            aws,
+            BackoffStrategy.retryImmediately(),
+            Timeouts.HANG);
   }
 
   @AfterEach
@@ -70,19 +83,102 @@ class S3StoreTest {
   }
 
   @Test
-  void theSignaturesAreThoseOfAmazonsExamples() {
-    var signer = new RequestSigner("id", SECRET, Optional.empty(), "us-east-1");
-    Map.of(
-            "?lifecycle=", "fea454ca298b7da1c68078a5d1bdbfbbe0d65c699e0f91ac7a200a0136783543",
-            "?max-keys=2&prefix=J",
-                "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7")
-        .forEach((query, signature) -> {
-          var url = URI.create("https://examplebucket.s3.amazonaws.com/" + query);
-          assertThat(signer.headers("GET", url, new byte[0], NOW).get("authorization"))
-              .isEqualTo(
-                  "AWS4-HMAC-SHA256 Credential=id/20130524/us-east-1/s3/aws4_request,SignedHeaders=host;x-amz-content-sha256;x-amz-date,Signature="
-                      + signature);
+  void credentialsRegionAndEndpointComeFromAProfile(@TempDir Path home) throws Exception {
+    var config =
+        Files.writeString(
+            home.resolve("config"),
+"""
+[profile backup]
+aws_access_key_id = from-profile
+aws_secret_access_key = secret
+region = eu-north-1
+endpoint_url = %s
+"""
+                .formatted(variables.get("AWS_ENDPOINT_URL")));
+    var properties =
+        Map.of(
+            "aws.configFile",
+            config.toString(),
+            "aws.sharedCredentialsFile",
+            home.resolve("none").toString(),
+            "aws.profile",
+            "backup",
+            "aws.disableEc2Metadata",
+            "true");
+    var place = BucketUrl.parse("s3://backups");
+    properties.forEach(System::setProperty);
+    try {
+      answers.add(new Answer(200, "x"));
+      try (var client = S3Store.open(place, _ -> Optional.empty())) {
+        assertThat(client.get("k", 1)).isPresent();
+      }
+      assertThat(authorization).contains("Credential=from-profile/", "/eu-north-1/s3/");
+
+      Files.writeString(config, "");
+      try (var client = S3Store.open(place, _ -> Optional.empty())) {
+        assertThatThrownBy(() -> client.get("k", 1))
+            .hasMessageContaining("export AWS_ACCESS_KEY_ID");
+      }
+    } finally {
+      properties.keySet().forEach(System::clearProperty);
+    }
+  }
+
+  @Test
+  void anEndlessResponseIsAborted() {
+    server.createContext(
+        "/backups/",
+        exchange -> {
+          exchange.sendResponseHeaders(200, 0);
+          while (true) {
+            exchange.getResponseBody().write(new byte[4096]);
+          }
         });
+
+    assertThatThrownBy(() -> store.get("k", 1)).isInstanceOf(StorageFailure.Damaged.class);
+  }
+
+  @Test
+  void aStalledResponseTimesOut() throws StorageFailure {
+    server.createContext(
+        "/backups/",
+        exchange -> {
+          exchange.sendResponseHeaders(200, 1);
+          exchange.getResponseBody().flush();
+        });
+
+    try (var client =
+        new S3Store(
+            BucketUrl.parse("s3://backups"),
+            aws,
+            BackoffStrategy.retryImmediately(),
+            Duration.ofMillis(50))) {
+      assertThatThrownBy(() -> client.get("k", 1)).isInstanceOf(Unreachable.class);
+    }
+  }
+
+  /// The host to which the client asks its proxy for a tunnel.
+  private String hostOf(String bucket) throws Exception {
+    try (var proxy = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"));
+        var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      variables.put("https_proxy", "http://user:password@127.0.0.1:" + proxy.getLocalPort());
+      var request =
+          executor.submit(() -> {
+            try (proxy;
+                var socket = proxy.accept()) {
+              return new Scanner(socket.getInputStream(), UTF_8).nextLine();
+            }
+          });
+      try (var client =
+          new S3Store(
+              BucketUrl.parse("s3://" + bucket),
+              aws,
+              BackoffStrategy.retryImmediately(),
+              Timeouts.HANG)) {
+        assertThatThrownBy(() -> client.get("k", 1)).isInstanceOf(Unreachable.class);
+      }
+      return request.get().replaceAll("^CONNECT |:443 .*", "");
+    }
   }
 
   @Test
@@ -91,7 +187,7 @@ class S3StoreTest {
 
     assertThatThrownBy(() -> store.get("k", 1))
         .isInstanceOf(Unreachable.class)
-        .hasMessageContaining("accepts no connection")
+        .hasMessageContaining("Connection refused")
         .hasMessageNotContaining("Exception");
   }
 
@@ -132,12 +228,13 @@ class S3StoreTest {
             new Answer(404, "<html>"),
             "names an S3")
         .forEach((answer, advice) -> {
-          answers.add(answer);
+          answers.clear();
+          answers.addAll(Collections.nCopies(7, answer));
           assertThatThrownBy(() -> store.get("k", 1))
               .hasMessageContaining(advice)
               .hasMessageNotContaining(TOKEN);
         });
-    assertThat(asked).hasSize(10);
+    assertThat(asked).as("only a clock skew is retried").hasSize(9 + 7);
   }
 
   @Test
@@ -160,8 +257,7 @@ class S3StoreTest {
     assertThat(store.list("c/"))
         .containsExactly(new Listed("c/1", 7, NOW), new Listed("c/2", 7, NOW));
     assertThat(asked.getLast())
-        .isEqualTo(
-            "GET /backups/?continuation-token=t%2F%20%26%3D&list-type=2&prefix=a%2Bb%2Fc%2F");
+        .contains("continuation-token=t%2F%20%26%3D", "list-type=2", "prefix=a%2Bb%2Fc%2F");
 
     for (var hostile :
         List.of(
@@ -169,7 +265,7 @@ class S3StoreTest {
             page("a+b/c/1", ""),
             page("elsewhere", end),
             page("a+b/c/1", end + "<Contents/>"),
-            new Answer(200, "<a>".repeat(100)),
+            new Answer(200, "<a>".repeat(100_000)),
             new Answer(200, "<!DOCTYPE a [<!ENTITY e 'x'>]>" + page("a+b/c/&e;", end).body()))) {
       answers.add(hostile);
       assertThatThrownBy(() -> store.list("c/"))
@@ -179,26 +275,25 @@ class S3StoreTest {
   }
 
   @Test
-  void theVariablesMeanWhatTheyDoForAmazonsTools() throws StorageFailure {
+  void theVariablesMeanWhatTheyDoForAmazonsTools() throws Exception {
     variables.put("AWS_ENDPOINT_URL_S3", "https://s3.example.org:443/");
-    assertThat(aws.urlOf("b")).isEqualTo("https://s3.example.org/b");
+    assertThat(hostOf("bucket")).isEqualTo("s3.example.org");
     variables.keySet().removeIf(name -> name.startsWith("AWS_ENDPOINT"));
     variables.put("AWS_DEFAULT_REGION", "eu-west-1");
-    assertThat(aws.urlOf("b")).isEqualTo("https://b.s3.eu-west-1.amazonaws.com");
-    assertThat(aws.urlOf("b.c")).isEqualTo("https://s3.eu-west-1.amazonaws.com/b.c");
+    assertThat(hostOf("bucket")).isEqualTo("bucket.s3.eu-west-1.amazonaws.com");
+    assertThat(hostOf("b.c")).isEqualTo("s3.eu-west-1.amazonaws.com");
 
     var place = BucketUrl.parse("s3://backups");
-    for (var name : List.of("AWS_ENDPOINT_URL", "AWS_REGION", "AWS_SESSION_TOKEN")) {
+    for (var name : List.of("AWS_ENDPOINT_URL", "AWS_REGION", "AWS_SESSION_TOKEN", "https_proxy")) {
       variables.put(name, "https://id:hidden@host/\n");
-      assertThatThrownBy(() -> new S3Store(place, aws, () -> NOW, Duration.ZERO))
+      assertThatThrownBy(
+              () -> new S3Store(place, aws, BackoffStrategy.retryImmediately(), Timeouts.HANG))
           .hasMessageContaining(name)
           .hasMessageNotContaining("hidden");
       variables.remove(name);
     }
     variables.put("AWS_CA_BUNDLE", "nowhere.pem");
-    assertThatThrownBy(aws::trust).hasMessageContaining("name a PEM file");
-    assertThatThrownBy(() -> S3Store.open(place, _ -> Optional.empty(), () -> NOW))
-        .hasMessageContaining("export AWS_ACCESS_KEY_ID");
+    assertThatThrownBy(aws::clientBuilder).hasMessageContaining("name a PEM file");
     for (var url :
         List.of("s3://id:hidden@backups", "s3://backups/../x", "s3://backups/a?b", "s3://")) {
       assertThatThrownBy(() -> BucketUrl.parse(url)).hasMessageNotContaining("hidden");
@@ -208,6 +303,7 @@ class S3StoreTest {
   private void answer(HttpExchange exchange) throws IOException {
     try (exchange) {
       asked.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
+      authorization = exchange.getRequestHeaders().getFirst("Authorization");
       exchange.getRequestBody().readAllBytes();
       var answer = answers.isEmpty() ? error(500, "InternalError") : answers.remove();
       var body = answer.body().getBytes(UTF_8);

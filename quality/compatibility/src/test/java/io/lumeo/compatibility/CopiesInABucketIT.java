@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -130,10 +129,7 @@ class CopiesInABucketIT {
 
   private void listMoreThanAPageOfOddNames() throws StorageFailure {
     var store =
-        S3Store.open(
-            BucketUrl.parse(URL),
-            name -> Optional.ofNullable(variables.get(name)),
-            InstantSource.system());
+        S3Store.open(BucketUrl.parse(URL), name -> Optional.ofNullable(variables.get(name)));
     var names = IntStream.rangeClosed(1000, 2000).mapToObj(i -> "a b+c%2F&*~=键/" + i).toList();
     for (var name : names) {
       store.put(name, new byte[1]);
@@ -163,10 +159,7 @@ class CopiesInABucketIT {
 
   private void damageAndRepair() throws StorageFailure {
     try (var store =
-        S3Store.open(
-            BucketUrl.parse(URL),
-            name -> Optional.ofNullable(variables.get(name)),
-            InstantSource.system())) {
+        S3Store.open(BucketUrl.parse(URL), name -> Optional.ofNullable(variables.get(name)))) {
       for (var chunk : store.list("chunks/")) {
         if (chunk.sizeBytes() == 4 * MIB) {
           store.put(chunk.key(), noise(4 * MIB));

@@ -57,7 +57,7 @@ record OperationsSession(ProcessEnvironment environment, Console console, StopSi
 
   /// @param url `s3://BUCKET/PREFIX`
   S3Store objectStore(String url) throws StorageFailure {
-    return S3Store.open(BucketUrl.parse(url), environment.environment(), environment.time());
+    return S3Store.open(BucketUrl.parse(url), environment.environment());
   }
 
   Bucket bucket(S3Store store) {

@@ -51,8 +51,7 @@ final class BucketStore implements BackupStore {
 
   static BucketStore open(String url, Function<String, Optional<String>> environment)
       throws IOException {
-    return new BucketStore(
-        call(() -> S3Store.open(BucketUrl.parse(url), environment, InstantSource.system())));
+    return new BucketStore(call(() -> S3Store.open(BucketUrl.parse(url), environment)));
   }
 
   @Override
