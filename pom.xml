@@ -20,6 +20,7 @@
   <modules>
     <module>base/problem</module>
     <module>engine/block</module>
+    <module>base/format</module>
     <module>manage/commands</module>
     <module>manage/storage</module>
     <module>cluster/protocol</module>
@@ -94,6 +95,8 @@
     <ratis.version>3.3.0</ratis.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
+    <re2j.version>1.8</re2j.version>
+    <java-diff-utils.version>4.18</java-diff-utils.version>
 
     <!-- Tests -->
     <junit.version>6.1.3</junit.version>
@@ -143,18 +146,12 @@
     <tests.jvm>
       --enable-native-access=ALL-UNNAMED -XX:+EnableDynamicAgentLoading -XX:+UseSerialGC ${tests.compiler} -ea
       -Dlumeo.passwordCost=4 "-Dlumeo.root=${maven.multiModuleProjectDirectory}"
-      -Dseed=${seed} -Dseeds=${seeds} -Drewrite=${rewrite} -Dnightly=${nightly}
       -Djunit.jupiter.tempdir.factory.default=${tempdir.factory}
       -Djunit.jupiter.extensions.autodetection.enabled=true
       -Djunit.jupiter.execution.timeout.default=40m
       -Djunit.jupiter.execution.timeout.threaddump.enabled=true
     </tests.jvm>
-    <!-- -Dseed=N repeats one run of a @SeededTest, -Dseeds=N sets how many are run, -Drewrite rewrites recorded scenarios. -->
-    <seed/>
-    <seeds/>
-    <rewrite/>
-    <!-- ./dev check with its option `nightly` turns both around. -->
-    <nightly>false</nightly>
+    <!-- The nightly check clears this. -->
     <excludedGroups>nightly</excludedGroups>
   </properties>
 
@@ -300,6 +297,16 @@
         <scope>import</scope>
       </dependency>
       <dependency>
+        <groupId>com.google.re2j</groupId>
+        <artifactId>re2j</artifactId>
+        <version>${re2j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.github.java-diff-utils</groupId>
+        <artifactId>java-diff-utils</artifactId>
+        <version>${java-diff-utils.version}</version>
+      </dependency>
+      <dependency>
         <groupId>org.junit.jupiter</groupId>
         <artifactId>junit-jupiter</artifactId>
         <version>${junit.version}</version>
@@ -328,6 +335,11 @@
         <groupId>org.openjdk.jmh</groupId>
         <artifactId>jmh-core</artifactId>
         <version>${jmh.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>format</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.lumeo</groupId>

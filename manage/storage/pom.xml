@@ -23,5 +23,9 @@
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>format</artifactId>
+    </dependency>
   </dependencies>
 </project>

@@ -13,6 +13,9 @@ module io.lumeo.cluster.node {
   requires io.lumeo.s3;
   requires org.snakeyaml.engine;
   requires transitive io.lumeo.cluster.backup;
+  requires io.prometheus.metrics.model;
+  requires io.prometheus.metrics.config;
+  requires io.prometheus.writer.text;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.node;

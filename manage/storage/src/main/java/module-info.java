@@ -6,6 +6,7 @@ module io.lumeo.storage {
   requires io.lumeo.block;
   requires tools.jackson.core;
   requires transitive io.lumeo.problem;
+  requires transitive io.lumeo.format;
   requires static transitive org.jspecify;
 
   exports io.lumeo.storage;

@@ -10,6 +10,7 @@ module io.lumeo.alerts {
   requires io.prometheus.writer.text;
   requires jakarta.mail;
   requires java.sql;
+  requires re2j;
   requires static transitive org.jspecify;
 
   exports io.lumeo.alerts;

@@ -8,6 +8,7 @@ module io.lumeo.configuration {
   requires transitive io.lumeo.state;
   requires org.snakeyaml.engine;
   requires java.sql;
+  requires io.github.javadiffutils;
   requires static transitive org.jspecify;
 
   exports io.lumeo.configuration;

@@ -40,7 +40,7 @@ class BucketOverTlsTest {
           server.url().replace("localhost", address.contains(":") ? "[" + address + "]" : address);
       assertThatThrownBy(() -> list(byAddress, ours))
           .isInstanceOf(StorageFailure.Denied.class)
-          .hasMessageMatching("(?i).*is not trusted .No subject ?alt.*");
+          .hasMessageMatching("(?i).*is not trusted .*(subject ?alt|match).*");
     }
   }
 

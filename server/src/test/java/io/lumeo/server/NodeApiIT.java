@@ -294,7 +294,7 @@ class NodeApiIT {
         .contains("datanode-1 has its 'wal_sync_mode' set to 'async'");
     assertThat(plain(DATANODE, "GET", "/metrics") + plain("datanode-2", "GET", "/metrics"))
         .containsPattern("lumeofs_wal_async\\{.*} 1")
-        .containsPattern("lumeofs_disk_snapshot_ticks_left\\{.*disk-1.*} 1677\\d{4}\n")
+        .containsPattern("lumeofs_disk_snapshot_ticks_left\\{.*disk-1.*} 1\\.677\\d*E7\n")
         .containsPattern("lumeofs_read_cache_hits_total\\{.*} [12]");
     assertThat(plain(DATANODE, "POST", "/api/v1/wal/cleanup"))
         .as("from a trusted address")

@@ -1,5 +1,6 @@
 package io.lumeo.cli;
 
+import io.lumeo.format.YamlWriter;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import java.io.PrintWriter;
@@ -233,7 +234,7 @@ public final class Printer {
         return false;
       }
       case JSON -> out.println(escaped(Json.pretty(versioned(tree))));
-      case YAML -> out.println(escaped(Yaml.write(versioned(tree))));
+      case YAML -> out.println(escaped(YamlWriter.block(versioned(tree))));
       case CSV -> out.print(plain(Csv.write(tree)));
     }
     out.flush();

@@ -6,6 +6,7 @@ import io.lumeo.cli.PoolLocation;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.HostSettings;
+import io.lumeo.format.YamlWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -295,7 +296,8 @@ public final class PoolConfiguration {
 
   /// A path as it stands between single quotes in YAML.
   private static String escaped(Path path) {
-    return path.toString().replace("'", "''");
+    var quoted = YamlWriter.quoted(path.toString());
+    return quoted.substring(1, quoted.length() - 1);
   }
 
   /// The configuration of a folder until its owner changes it.

@@ -1,6 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.configuration.SourceText;
+import io.lumeo.format.YamlWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -31,7 +32,7 @@ record SilenceFile(List<List<String>> silences) {
 
   /// A line of a silence.
   static String line(String key, String value) {
-    return "%s: '%s'".formatted(key, value.replace("'", "''"));
+    return key + ": " + YamlWriter.quoted(value);
   }
 
   SilenceFile with(List<String> silence) {

@@ -8,6 +8,7 @@ import io.lumeo.cluster.network.Enrollment;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.format.YamlWriter;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -156,6 +157,6 @@ public record ClusterFolder(Path path) {
   }
 
   private static String quoted(Path path) {
-    return "'" + path.toString().replace("'", "''") + "'";
+    return YamlWriter.quoted(path.toString());
   }
 }

@@ -126,10 +126,9 @@ final class DatanodeWiring implements NodeReport {
     metrics.gauge("chunk_count", "The replicas of extents that it holds.", total.replicas());
     metrics.gauge(
         "damaged_chunks", "Replicas with a checksum that does not match.", total.damagedReplicas());
-    metrics.counter("read_bytes_total", "Bytes read for gateways.", total.readBytes());
-    metrics.counter("write_bytes_total", "Bytes written for gateways.", total.writtenBytes());
-    metrics.counter(
-        "repair_bytes_total", "Bytes copied here from other datanodes.", total.syncedBytes());
+    metrics.counter("read_bytes", "Bytes read for gateways.", total.readBytes());
+    metrics.counter("write_bytes", "Bytes written for gateways.", total.writtenBytes());
+    metrics.counter("repair_bytes", "Bytes copied here from other datanodes.", total.syncedBytes());
     metrics.gauge(
         "read_throughput_mbps",
         "Megabytes read a second, over a minute.",
@@ -153,7 +152,7 @@ final class DatanodeWiring implements NodeReport {
         misses += cached.counts().misses();
       }
     }
-    metrics.counter("read_cache_hits_total", "Small reads that the read cache answered.", hits);
-    metrics.counter("read_cache_misses_total", "Small reads that it did not.", misses);
+    metrics.counter("read_cache_hits", "Small reads that the read cache answered.", hits);
+    metrics.counter("read_cache_misses", "Small reads that it did not.", misses);
   }
 }

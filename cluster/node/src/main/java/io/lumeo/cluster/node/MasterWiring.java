@@ -168,7 +168,7 @@ final class MasterWiring implements NodeReport {
         "file_metadata_ratio",
         "The share that files take of the memory that a master gives them; at 1 new ones are refused.",
         figures.fileMemoryRatio());
-    metrics.counter("api_requests_total", "Requests answered.", figures.requests());
+    metrics.counter("api_requests", "Requests answered.", figures.requests());
     metrics.gauge(
         "api_latency_ms", "The recent mean time to answer a request.", figures.apiLatencyMillis());
     metrics.gauge(

@@ -1,24 +1,35 @@
 package io.lumeo.cluster.node;
 
-import java.math.BigDecimal;
-import java.math.RoundingMode;
+import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 
-/// A page of metrics in the text format of Prometheus. Every sample has the labels `cluster` and
-/// `node`, whose values, as those of disks, need no escaping.
+/// Collects a node's metrics for one scrape. Every sample has the labels `cluster` and `node`.
 final class Metrics {
   private static final String PREFIX = "lumeofs_";
 
-  private final String labels;
-  private final StringBuilder text = new StringBuilder();
+  private final Labels labels;
+  private final List<MetricSnapshot> metrics = new ArrayList<>();
 
   Metrics(String cluster, String node) {
-    labels = "cluster=\"%s\",node=\"%s\"".formatted(cluster, node);
+    labels = Labels.of("cluster", cluster, "node", node);
   }
 
   void gauge(String name, String help, double value) {
-    family(name, help, "gauge");
-    sample(name, labels, value);
+    metrics.add(
+        GaugeSnapshot.builder()
+            .name(PREFIX + name)
+            .help(help)
+            .dataPoint(point(labels, value))
+            .build());
   }
 
   void gauge(String name, String help, long count) {
@@ -26,28 +37,22 @@ final class Metrics {
   }
 
   void gauges(String name, String help, String label, Map<String, Double> values) {
-    family(name, help, "gauge");
-    values.forEach(
-        (key, value) -> sample(name, "%s,%s=\"%s\"".formatted(labels, label, key), value));
+    var gauge = GaugeSnapshot.builder().name(PREFIX + name).help(help);
+    values.forEach((key, value) -> gauge.dataPoint(point(labels.add(label, key), value)));
+    metrics.add(gauge.build());
   }
 
+  /// Prometheus' client appends `_total` to the name.
   void counter(String name, String help, long total) {
-    family(name, help, "counter");
-    sample(name, labels, (double) total);
+    var point = CounterDataPointSnapshot.builder().labels(labels).value((double) total).build();
+    metrics.add(CounterSnapshot.builder().name(PREFIX + name).help(help).dataPoint(point).build());
   }
 
   String text() {
-    return text.toString();
+    return PrometheusTextFormatWriter.create().toDebugString(new MetricSnapshots(metrics));
   }
 
-  private void family(String name, String help, String type) {
-    text.append("# HELP ").append(PREFIX).append(name).append(' ').append(help).append('\n');
-    text.append("# TYPE ").append(PREFIX).append(name).append(' ').append(type).append('\n');
-  }
-
-  private void sample(String name, String allLabels, double value) {
-    var number = BigDecimal.valueOf(value).setScale(4, RoundingMode.HALF_UP).stripTrailingZeros();
-    text.append(PREFIX).append(name).append('{').append(allLabels).append("} ");
-    text.append(number.toPlainString()).append('\n');
+  private static GaugeDataPointSnapshot point(Labels labels, double value) {
+    return GaugeDataPointSnapshot.builder().labels(labels).value(value).build();
   }
 }

@@ -67,7 +67,7 @@ class NodeTest {
       assertThat(read).isEqualTo(BYTES);
       var layout = cluster.layout();
       assertThat(get(layout.node("master-1"), "/metrics"))
-          .containsPattern("(?m)^lumeofs_raft_is_leader\\{cluster=\".*\",node=\"master-1\"} 1$")
+          .containsPattern("(?m)^lumeofs_raft_is_leader\\{cluster=\".*\",node=\"master-1\"} 1\\.0$")
           .contains(
               "raft_term{",
               "metadata_count{",
@@ -75,8 +75,8 @@ class NodeTest {
               "api_latency_ms{",
               "heartbeat_failure_ratio{");
       assertThat(get(layout.node("datanode-1"), "/metrics"))
-          .containsPattern("(?m)^lumeofs_chunk_count\\{.*} 1$")
-          .containsPattern("(?m)^lumeofs_read_throughput_mbps\\{.*} 0\\.\\d+$")
+          .containsPattern("(?m)^lumeofs_chunk_count\\{.*} 1\\.0$")
+          .containsPattern("(?m)^lumeofs_read_throughput_mbps\\{.*} (0\\.0*[1-9]\\d*|.*E-\\d)$")
           .contains("disk_usage_percent{", "write_throughput_mbps{", "io_latency_ms{");
       for (var node : layout.nodes()) {
         await()

@@ -1,19 +1,25 @@
 package io.lumeo.alerts;
 
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
 import java.util.Map;
-import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
 
 /// A condition on a label, written as Alertmanager writes it: `host="db1"`, `pool!="scratch"`,
 /// `lv=~"test-.*"`, `vg!~"a|b"`. A label that is absent has the empty value; `alertname`,
 /// `severity` and `object` (`vg0/data`, whichever of a pool or a volume it is) are labels too.
 ///
 /// @param equal whether the value is to match, or not to match
-/// @param expression whether `value` is a regular expression, which the whole label must match
+/// @param expression whether `value` is an RE2 regular expression, which the whole label must match
 public record LabelMatcher(String label, boolean equal, boolean expression, String value) {
   private static final Pattern FORM =
       Pattern.compile(
           "\\s*([a-zA-Z_]\\w*)\\s*(=~|!~|!=|=)\\s*(?:\"([^\"]*)\"|((?:[^\"\\s=~][^\"\\s]*)?))\\s*");
+
+  /// A repetition count, and what precedes it if that may be more than one character.
+  private static final Pattern COUNT = Pattern.compile("([)E]?)\\{(?:\\d+,)?(\\d+),?}");
+
+  private static final int MAX_INSTRUCTIONS = 3_000;
+  private static final int MAX_ESTIMATE = 200_000;
 
   /// Reads one matcher.
   ///
@@ -31,34 +37,42 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
             form.group(2).endsWith("~"),
             form.group(3) == null ? form.group(4) : form.group(3));
     try {
-      matcher.pattern();
+      if (matcher.expression && matcher.isTooLarge()) {
+        throw new PatternSyntaxException("the expression is too large", matcher.value);
+      }
     } catch (PatternSyntaxException e) {
       throw new IllegalArgumentException(
           "'%s' is not a matcher: %s".formatted(text, e.getDescription()), e);
     }
-    if (matcher.expression && BoundedRegex.of(matcher.value).isEmpty()) {
-      throw new IllegalArgumentException(
-          "'%s' is not a matcher: use only characters, classes, anchors, groups, | and repetitions up to 999"
-              .formatted(text));
-    }
     return matcher;
   }
 
-  /// An expression that backtracks without end would stop all alerts. It is given up and silences
-  /// nothing.
+  /// RE2/J expands counted repetitions without a limit, so their size is estimated before
+  /// compiling.
+  private boolean isTooLarge() {
+    double estimate = value.length();
+    double innermost = 1;
+    for (var counts = COUNT.matcher(value); counts.find(); ) {
+      double count = Math.max(1, Double.parseDouble(counts.group(2)));
+      if (counts.group(1).isEmpty()) {
+        innermost = Math.max(innermost, count);
+      } else {
+        estimate *= count;
+      }
+    }
+    return value.length() > MAX_INSTRUCTIONS
+        || estimate * innermost > MAX_ESTIMATE
+        || pattern().programSize() > MAX_INSTRUCTIONS;
+  }
+
+  /// Takes time linear in the length of the label.
   boolean matches(Map<String, String> labels) {
     var text = labels.getOrDefault(label, "");
-    if (!expression) {
-      return value.equals(text) == equal;
-    }
-    return BoundedRegex.of(value)
-        .flatMap(regex -> regex.matches(text))
-        .map(found -> found == equal)
-        .orElse(false);
+    return (expression ? pattern().matches(text) : value.equals(text)) == equal;
   }
 
   private Pattern pattern() {
-    return Pattern.compile(expression ? value : Pattern.quote(value), Pattern.DOTALL);
+    return Pattern.compile(value, Pattern.DOTALL);
   }
 
   /// In the form that [#parse] reads.

@@ -51,8 +51,9 @@ class SilenceTest {
         "9=x",
         "a=~(?=x)",
         "a=~()\\1",
-        "a=~^?^?",
-        "a=~^\\Q\\E?",
+        "a=~((a{999}){999}){999}",
+        "a=~a{999}\\Q\\E{999}(?i){999}",
+        "a=~(a?b?){999}",
         "a=~x{9}{9}",
         "a=~(?x)x"
       })
@@ -110,16 +111,15 @@ class SilenceTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"(|)", "(a?|b?)", "(a*|)?", "(((){999}){999}){999}", "^?"})
-  void backtrackingThatReadsNothingIsGivenUpToo(String part) {
-    var matcher = new LabelMatcher("absent", false, true, part.repeat(60) + "x");
-    assertThat(matcher.matches(Map.of())).isFalse();
+  @ValueSource(strings = {"(|)", "(a?|b?)", "(a*|)?", "^?"})
+  void emptyAlternativesDoNotBacktrack(String part) {
+    assertThat(LabelMatcher.parse("absent!~" + part.repeat(60) + "x").matches(Map.of())).isTrue();
   }
 
   @Test
-  void anExpressionThatOverflowsTheStackSilencesNothing() {
+  void deepNestingDoesNotOverflowTheStack() {
     var deep = LabelMatcher.parse("lv=~" + "(".repeat(100) + "a|b" + ")".repeat(100) + "*");
-    assertThat(deep.matches(Map.of("lv", "a".repeat(10_000)))).isFalse();
+    assertThat(deep.matches(Map.of("lv", "a".repeat(10_000)))).isTrue();
   }
 
   private static Alert alert(String host) {
@@ -127,8 +127,9 @@ class SilenceTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"host=~(.*a){30}b", "host!~(.*a){30}b"})
-  void anExpressionThatBacktracksWithoutEndSilencesNothing(String matcher) {
-    assertThat(silence(matcher).covers(alert("a".repeat(60)), Severity.WARNING, NOW)).isFalse();
+  @CsvSource({"host=~(.*a){30}b, false", "host!~(.*a){30}b, true"})
+  void nestedRepetitionsDoNotBacktrack(String matcher, boolean covers) {
+    assertThat(silence(matcher).covers(alert("a".repeat(60)), Severity.WARNING, NOW))
+        .isEqualTo(covers);
   }
 }

@@ -1,5 +1,7 @@
 package io.lumeo.configuration;
 
+import static io.lumeo.format.YamlWriter.quoted;
+
 import io.lumeo.problem.RemedyAction;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -249,10 +251,6 @@ public final class AutoscalerImport {
 
   private static String shortened(String volume) {
     return volume.length() > 40 ? volume.substring(0, 40) : volume;
-  }
-
-  private static String quoted(String text) {
-    return "'" + text.replace("'", "''") + "'";
   }
 
   private void mistake(Place place, String message) {

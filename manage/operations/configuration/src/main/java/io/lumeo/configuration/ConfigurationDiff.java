@@ -1,10 +1,15 @@
 package io.lumeo.configuration;
 
+import com.github.difflib.UnifiedDiffUtils;
+import com.github.difflib.algorithm.myers.MyersDiff;
+import com.github.difflib.patch.Patch;
 import java.util.List;
 import java.util.stream.Stream;
 
 /// Shows a configuration, or the diff of two, with secrets masked.
 public final class ConfigurationDiff {
+  private static final int CONTEXT_LINES = 3;
+
   private ConfigurationDiff() {}
 
   /// The text of the files, one after the other under their names.
@@ -30,14 +35,20 @@ public final class ConfigurationDiff {
         Stream.concat(from.stream(), to.stream()).map(SourceText::file).distinct().toList()) {
       var old = find(from, file);
       var now = find(to, file);
-      diff.append(
-          UnifiedDiff.of(
+      // The real lines are compared and the masked ones shown, so a changed secret is a changed
+      // line.
+      var changes =
+          new MyersDiff<String>()
+              .computeDiff(old.text().lines().toList(), now.text().lines().toList(), null);
+      var shown = Mask.text(old).lines().toList();
+      var patch = Patch.generate(shown, Mask.text(now).lines().toList(), changes);
+      UnifiedDiffUtils.generateUnifiedDiff(
               "%s (%s)".formatted(file, fromName),
-              old.text(),
-              Mask.text(old),
               "%s (%s)".formatted(file, toName),
-              now.text(),
-              Mask.text(now)));
+              shown,
+              patch,
+              CONTEXT_LINES)
+          .forEach(line -> diff.append(line).append('\n'));
     }
     return diff.toString();
   }

@@ -1,5 +1,7 @@
 package io.lumeo.configuration;
 
+import static io.lumeo.format.YamlWriter.flow;
+
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure;
 import java.util.ArrayList;
@@ -10,7 +12,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.events.CollectionEndEvent;
 import org.snakeyaml.engine.v2.events.CollectionStartEvent;
@@ -133,17 +134,6 @@ record YamlEditor(SourceText source) {
   /// The entries of a mapping, one line each.
   static List<String> entries(Map<?, ?> map) {
     return map.entrySet().stream().map(e -> e.getKey() + ": " + flow(e.getValue())).toList();
-  }
-
-  private static String flow(Object value) {
-    return switch (value) {
-      case Map<?, ?> map -> "{" + String.join(", ", entries(map)) + "}";
-      case List<?> list ->
-          list.stream().map(YamlEditor::flow).collect(Collectors.joining(", ", "[", "]"));
-      case String text when !text.matches("(?!true$|false$|null$)[a-z][a-z0-9._-]*") ->
-          "'" + text.replace("'", "''").replaceAll("\\p{Cntrl}", "?") + "'";
-      default -> value.toString();
-    };
   }
 
   private Node collection(List<Object> path) throws StorageFailure.Refused {

@@ -55,7 +55,7 @@ class PolicyEditorTest {
             # The homes.
             - id: homes
               volumes: # all of them
-                [{host: '*', pool: '*', name: 'Web'}]
+                [{host: '*', pool: '*', name: Web}]
               schedule: '@hourly' # at night
               retention:
                 daily: 0 # a week

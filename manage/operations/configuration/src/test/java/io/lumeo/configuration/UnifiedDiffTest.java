@@ -20,12 +20,12 @@ class UnifiedDiffTest {
 
   @Test
   void aNewFileIsAllPlus() {
-    assertThat(diff("", "a\nb\n")).isEqualTo("--- old\n+++ new\n@@ -0,0 +1,2 @@\n+a\n+b\n");
-    assertThat(diff("a\n", "")).isEqualTo("--- old\n+++ new\n@@ -1,1 +0,0 @@\n-a\n");
+    assertThat(diff("", "a\nb\n")).isEqualTo("--- f (old)\n+++ f (new)\n@@ -0,0 +1,2 @@\n+a\n+b\n");
+    assertThat(diff("a\n", "")).isEqualTo("--- f (old)\n+++ f (new)\n@@ -1,1 +0,0 @@\n-a\n");
   }
 
   @Test
-  void tooMuchToCompareIsShownAsReplaced() {
+  void longTextsAreCompared() {
     var from = "x\n" + "a\nb\n".repeat(1500);
     var to = "y\n" + "b\na\n".repeat(1500) + "c\n";
     assertThat(apply(diff(from, to), from)).isEqualTo(to);
@@ -42,7 +42,8 @@ class UnifiedDiffTest {
   }
 
   private static String diff(String from, String to) {
-    return UnifiedDiff.of("old", from, from, "new", to, to);
+    return ConfigurationDiff.between(
+        "old", List.of(new SourceText("f", from)), "new", List.of(new SourceText("f", to)));
   }
 
   private static String text(Random random, int lines) {
