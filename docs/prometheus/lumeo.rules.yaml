@@ -40,7 +40,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: TransactionIdMismatch
         expr: "lumeo_trouble{code=\"transaction-id-mismatch\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -59,7 +59,7 @@ groups:
           next_steps: "pvs -o+pv_missing,pv_uuid # only looks; run it on host {{ $labels.host }}\nBring the device back (cable, multipath, power). If a label was overwritten, see \"A group's metadata is lost\" in the handbook.\nlumeo doctor --host '{{ $labels.host }}' # only looks\nDo not take it out of the group before you know what lies there."
       - alert: DeviceDuplicate
         expr: "lumeo_trouble{code=\"device-duplicate\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -69,7 +69,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceShrunk
         expr: "lumeo_trouble{code=\"device-shrunk\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -79,7 +79,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceMismatch
         expr: "lumeo_trouble{code=\"device-mismatch\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -89,7 +89,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceOrphaned
         expr: "lumeo_trouble{code=\"device-orphaned\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -99,7 +99,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceOffline
         expr: "lumeo_trouble{code=\"device-offline\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -109,7 +109,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceReadOnly
         expr: "lumeo_trouble{code=\"device-read-only\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -119,7 +119,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceFileDeleted
         expr: "lumeo_trouble{code=\"device-file-deleted\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -129,7 +129,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupMetadataDamaged
         expr: "lumeo_trouble{code=\"group-metadata-damaged\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -139,7 +139,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: VolumeFailed
         expr: "lumeo_trouble{code=\"volume-failed\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -149,7 +149,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MergeFailed
         expr: "lumeo_trouble{code=\"merge-failed\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -267,7 +267,7 @@ groups:
           next_steps: "df -h {{ $labels.mountpoint }} # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: VolumeSuspended
         expr: "lumeo_trouble{code=\"volume-suspended\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -277,7 +277,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: VolumeDegraded
         expr: "lumeo_trouble{code=\"volume-degraded\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -287,7 +287,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ArrayDegraded
         expr: "lumeo_trouble{code=\"array-degraded\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -297,7 +297,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: PathFailed
         expr: "lumeo_trouble{code=\"path-failed\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -307,7 +307,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceReturned
         expr: "lumeo_trouble{code=\"device-returned\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -317,7 +317,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupMetadataStale
         expr: "lumeo_trouble{code=\"group-metadata-stale\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -327,7 +327,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupNameDuplicate
         expr: "lumeo_trouble{code=\"group-name-duplicate\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -337,7 +337,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DevicesFileStale
         expr: "lumeo_trouble{code=\"devices-file-stale\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -347,7 +347,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MonitorNotRunning
         expr: "lumeo_trouble{code=\"monitor-not-running\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -366,7 +366,7 @@ groups:
           next_steps: "lvs -o+lv_profile,seg_monitor {{ $labels.vg }}/{{ $labels.pool }} # only looks; run it on host {{ $labels.host }}\nsystemctl status lvm2-monitor # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: PoolNotExtended
         expr: "lumeo_trouble{code=\"pool-not-extended\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -385,7 +385,7 @@ groups:
           next_steps: "vgs {{ $labels.vg }} # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: PoolOverProvisioned
         expr: "lumeo_trouble{code=\"pool-over-provisioned\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -395,7 +395,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: PoolOverProvisioned
         expr: "lumeo_trouble{code=\"pool-over-provisioned\"} >= 2"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "2"
@@ -405,7 +405,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: PoolMetadataFillsFirst
         expr: "lumeo_thin_pool_metadata_size_bytes / lumeo_thin_pool_metadata_needed_bytes < 1"
-        for: 300s
+        for: "300s"
         labels:
           severity: warning
           threshold: "1"
@@ -415,7 +415,7 @@ groups:
           next_steps: "Extend the metadata.\nlumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: NoMetadataSpare
         expr: "lumeo_trouble{code=\"no-metadata-spare\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -425,7 +425,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SnapshotsRefused
         expr: "lumeo_trouble{code=\"snapshots-refused\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -435,7 +435,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SnapshotNotExtended
         expr: "lumeo_trouble{code=\"snapshot-not-extended\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -445,7 +445,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: FileSystemBehind
         expr: "lumeo_trouble{code=\"file-system-behind\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -455,7 +455,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ExtensionBlocked
         expr: "lumeo_trouble{code=\"extension-blocked\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -465,7 +465,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MergeWaiting
         expr: "lumeo_trouble{code=\"merge-waiting\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -475,7 +475,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MoveUnfinished
         expr: "lumeo_trouble{code=\"move-unfinished\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -485,7 +485,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ClassicSnapshotOfThin
         expr: "lumeo_trouble{code=\"classic-snapshot-of-thin\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -495,7 +495,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: TooManyClassicSnapshots
         expr: "lumeo_trouble{code=\"too-many-classic-snapshots\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -505,7 +505,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SnapshotOld
         expr: "lumeo_trouble{code=\"snapshot-old\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -515,7 +515,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SnapshotOld
         expr: "lumeo_trouble{code=\"snapshot-old\"} >= 2"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "2"
@@ -525,7 +525,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SnapshotFromTheFuture
         expr: "lumeo_trouble{code=\"snapshot-from-the-future\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -535,7 +535,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: AmbiguousAtBoot
         expr: "lumeo_trouble{code=\"ambiguous-at-boot\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -545,7 +545,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ActivationSkipped
         expr: "lumeo_trouble{code=\"activation-skipped\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -555,7 +555,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SignaturesAmbiguous
         expr: "lumeo_trouble{code=\"signatures-ambiguous\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -565,7 +565,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MountedReadOnly
         expr: "lumeo_trouble{code=\"mounted-read-only\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -575,7 +575,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupFull
         expr: "lumeo_trouble{code=\"group-full\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -585,7 +585,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupFull
         expr: "lumeo_trouble{code=\"group-full\"} >= 2"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "2"
@@ -595,7 +595,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupMetadataFull
         expr: "lumeo_trouble{code=\"group-metadata-full\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -605,7 +605,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupNameTooLong
         expr: "lumeo_trouble{code=\"group-name-too-long\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -615,7 +615,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: BackupsOff
         expr: "lumeo_trouble{code=\"backups-off\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -625,7 +625,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: BackupOutdated
         expr: "lumeo_trouble{code=\"backup-outdated\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -635,7 +635,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ArchiveCrowded
         expr: "lumeo_trouble{code=\"archive-crowded\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -645,7 +645,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupNotUsable
         expr: "lumeo_trouble{code=\"group-not-usable\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -655,7 +655,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceGrown
         expr: "lumeo_trouble{code=\"device-grown\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -665,7 +665,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceNotAllocatable
         expr: "lumeo_trouble{code=\"device-not-allocatable\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -675,7 +675,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DiscardsIgnored
         expr: "lumeo_trouble{code=\"discards-ignored\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -685,7 +685,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MetadataSnapshotHeld
         expr: "lumeo_trouble{code=\"metadata-snapshot-held\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -695,7 +695,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: PoolInactive
         expr: "lumeo_trouble{code=\"pool-inactive\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -705,7 +705,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: TrashExpired
         expr: "lumeo_trouble{code=\"trash-expired\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -715,7 +715,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: InspectionLeft
         expr: "lumeo_trouble{code=\"inspection-left\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -725,7 +725,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: RepairCopyKept
         expr: "lumeo_trouble{code=\"repair-copy-kept\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -735,7 +735,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ToolWarning
         expr: "lumeo_trouble{code=\"tool-warning\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -745,7 +745,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ToolWarning
         expr: "lumeo_trouble{code=\"tool-warning\"} >= 2"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "2"
@@ -755,7 +755,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: NoMajority
         expr: "lumeo_trouble{code=\"no-majority\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -765,7 +765,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MastersRolledBack
         expr: "lumeo_trouble{code=\"masters-rolled-back\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -775,7 +775,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DataUnavailable
         expr: "lumeo_trouble{code=\"data-unavailable\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -785,7 +785,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: NodeDown
         expr: "lumeo_trouble{code=\"node-down\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -795,7 +795,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DiskFailed
         expr: "lumeo_trouble{code=\"disk-failed\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -805,7 +805,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ReplicasMissing
         expr: "lumeo_trouble{code=\"replicas-missing\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -815,7 +815,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ReplicaDamaged
         expr: "lumeo_trouble{code=\"replica-damaged\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -825,7 +825,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ReplicasCrowded
         expr: "lumeo_trouble{code=\"replicas-crowded\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -835,7 +835,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ZonesTooFew
         expr: "lumeo_trouble{code=\"zones-too-few\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -845,7 +845,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: CodingStalled
         expr: "lumeo_trouble{code=\"coding-stalled\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -855,7 +855,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: RestoreUnfinished
         expr: "lumeo_trouble{code=\"restore-unfinished\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -865,7 +865,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: WalAsync
         expr: "lumeo_trouble{code=\"wal-async\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -875,7 +875,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ClusterSlow
         expr: "lumeo_trouble{code=\"cluster-slow\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -885,7 +885,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DiskNearlyFull
         expr: "lumeo_trouble{code=\"disk-nearly-full\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -895,7 +895,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: TooFewReplicas
         expr: "lumeo_trouble{code=\"too-few-replicas\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -905,7 +905,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: FlagLeftSet
         expr: "lumeo_trouble{code=\"flag-left-set\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -915,7 +915,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ClocksDiffer
         expr: "lumeo_trouble{code=\"clocks-differ\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "1"
@@ -925,7 +925,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: VersionsMixed
         expr: "lumeo_trouble{code=\"versions-mixed\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -935,7 +935,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ClusterAttention
         expr: "lumeo_trouble{code=\"cluster-attention\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -945,7 +945,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ClusterAttention
         expr: "lumeo_trouble{code=\"cluster-attention\"} >= 2"
-        for: 120s
+        for: "120s"
         labels:
           severity: warning
           threshold: "2"
@@ -955,7 +955,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SnapshotsHoldSpace
         expr: "lumeo_trouble{code=\"snapshots-hold-space\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -965,7 +965,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: VolumeUnused
         expr: "lumeo_trouble{code=\"volume-unused\"} >= 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: info
           threshold: "1"
@@ -975,7 +975,7 @@ groups:
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SnapshotStoreFullSoon
         expr: "lumeo_snapshot_cow_time_to_full_seconds{quantile=\"0.1\"} < 86400"
-        for: 300s
+        for: "300s"
         labels:
           severity: warning
           threshold: "86400"
@@ -1021,7 +1021,7 @@ groups:
           next_steps: "lumeo grow explain --host '{{ $labels.host }}' # only looks\nGive the group another device, raise the maximum, or let Lumeo extend it within its limits with 'mode: managed'."
       - alert: PoolFullSoon
         expr: "lumeo_thin_pool_time_to_full_seconds{quantile=\"0.1\"} < 604800"
-        for: 300s
+        for: "300s"
         labels:
           severity: warning
           threshold: "604800"
@@ -1040,7 +1040,7 @@ groups:
           next_steps: "iostat -x 5 3 # only looks; run it on host {{ $labels.host }}\nFind and stop the writer, or extend at once."
       - alert: FileSystemFullSoon
         expr: "lumeo_filesystem_time_to_full_seconds{quantile=\"0.1\"} < 604800"
-        for: 300s
+        for: "300s"
         labels:
           severity: warning
           threshold: "604800"
@@ -1059,7 +1059,7 @@ groups:
           next_steps: "lsof -w +D {{ $labels.mountpoint }} # only looks; run it on host {{ $labels.host }}\nFind and stop the writer, or extend at once."
       - alert: PolicyMatchesNothing
         expr: "lumeo_policy_volumes < 1"
-        for: 900s
+        for: "900s"
         labels:
           severity: warning
           threshold: "1"
@@ -1069,7 +1069,7 @@ groups:
           next_steps: "lumeo policy show '{{ $labels.policy }}' # only looks\nlumeo volume list # only looks\nCorrect the policy's volumes, or turn it off with 'enabled: false'."
       - alert: GrowthRuleMatchesNothing
         expr: "lumeo_growth_rule_objects < 1"
-        for: 900s
+        for: "900s"
         labels:
           severity: warning
           threshold: "1"
@@ -1079,7 +1079,7 @@ groups:
           next_steps: "lumeo grow explain # only looks\nlumeo host show # only looks"
       - alert: SnapshotsLeftBehind
         expr: "lumeo_snapshots_left_behind >= 1"
-        for: 900s
+        for: "900s"
         labels:
           severity: warning
           threshold: "1"
@@ -1125,7 +1125,7 @@ groups:
           next_steps: "Verify one by hand, and look into the audit record for why the last verification failed or did not run."
       - alert: CopyFailed
         expr: "lumeo_copy_failed >= 1"
-        for: 900s
+        for: "900s"
         labels:
           severity: warning
           threshold: "1"
@@ -1144,7 +1144,7 @@ groups:
           next_steps: "lumeo policy show '{{ $labels.policy }}' # only looks\nIf no snapshots were made, mend that first; else see why copying fails or takes so long.\nlumeo audit list --verb snapshot.copy # only looks"
       - alert: HostDown
         expr: "lumeo_host_up < 1"
-        for: 120s
+        for: "120s"
         labels:
           severity: critical
           threshold: "1"
@@ -1163,7 +1163,7 @@ groups:
           next_steps: "lumeo host show --host '{{ $labels.host }}' # only looks\nA command that hangs there often waits for a dead device.\nps -eo state,pid,args | grep ^D # only looks; run it on host {{ $labels.host }}"
       - alert: MetricAbsent
         expr: "absent(lumeo_host_up) >= 1"
-        for: 300s
+        for: "300s"
         labels:
           severity: critical
           threshold: "1"
@@ -1173,7 +1173,7 @@ groups:
           next_steps: "systemctl status lumeo-agent # only looks\njournalctl -u lumeo-agent -n 50 # only looks"
       - alert: IopsDropped
         expr: "lumeo_volume_iops_drop_ratio >= 0.5"
-        for: 300s
+        for: "300s"
         labels:
           severity: warning
           threshold: "0.5"
@@ -1183,7 +1183,7 @@ groups:
           next_steps: "iostat -x 5 3 # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: LatencyHigh
         expr: "lumeo_volume_latency_seconds >= 0.1"
-        for: 300s
+        for: "300s"
         labels:
           severity: warning
           threshold: "0.1"
@@ -1193,7 +1193,7 @@ groups:
           next_steps: "iostat -x 5 3 # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: PlanUnfinished
         expr: "lumeo_unfinished_plans >= 1"
-        for: 900s
+        for: "900s"
         labels:
           severity: warning
           threshold: "1"
@@ -1212,7 +1212,7 @@ groups:
           next_steps: "lumeo audit verify # only looks\nSee whether the disk that holds the record is full."
       - alert: ChannelFailing
         expr: "lumeo_alert_channel_failing >= 1"
-        for: 300s
+        for: "300s"
         labels:
           severity: warning
           threshold: "1"

@@ -51,6 +51,7 @@ class LayersTest {
       new TreeMap<>(
           Map.ofEntries(
               entry("problem", Set.of()),
+              entry("format", Set.of()),
               entry("block", Set.of("block.linux")),
               entry("block.linux", Set.of("block")),
               entry("persistentdata", Set.of("block")),
@@ -331,6 +332,7 @@ class LayersTest {
   private static void checkArrow(String from, Set<String> to) {
     var known = new TreeSet<>(to.stream().map(LayersTest::ours).toList());
     known.add(ours(from));
+    known.add(ours("format"));
     known.add(ours("problem")); // every package may report problems
     classes()
         .that()

@@ -1,10 +1,14 @@
 package io.lumeo.alerts;
 
+import io.lumeo.format.YamlWriter;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 
 /// Renders the table of rules as a Prometheus rule file.
 ///
@@ -15,37 +19,35 @@ public final class PrometheusRules {
 
   /// The file, as YAML.
   public static String yaml(List<Rule> rules) {
-    var yaml = new StringBuilder();
-    yaml.append(
-        "# Alert rules for the metrics of a Lumeo agent, written from its own table of rules.\n");
-    yaml.append("groups:\n  - name: lumeo\n    rules:\n");
-    for (var rule : rules) {
-      for (var step : rule.steps()) {
-        append(yaml, rule, step);
-      }
-    }
-    return yaml.toString();
+    var alerts =
+        rules.stream()
+            .flatMap(rule -> rule.steps().stream().map(step -> alert(rule, step)))
+            .toList();
+    var group = new TreeMap<>(Map.of("name", "lumeo", "rules", alerts));
+    return "# Alert rules for the metrics of a Lumeo agent, written from its own table of rules.\n"
+        + YamlWriter.block(Map.of("groups", List.of(group)))
+        + "\n";
   }
 
-  private static void append(StringBuilder yaml, Rule rule, Rule.Step step) {
-    yaml.append("      - alert: ").append(rule.name()).append('\n');
-    yaml.append("        expr: ").append(quoted(expression(rule, step))).append('\n');
+  private static Map<String, Object> alert(Rule rule, Rule.Step step) {
+    var next = String.join("\n", rule.next().stream().map(remedy -> placed(rule, remedy)).toList());
+    var annotations = new LinkedHashMap<String, String>();
+    annotations.put("summary", template(rule, rule.plainTitle()));
+    annotations.put("description", rule.meaning());
+    annotations.put("next_steps", template(rule, next));
+
+    var alert = new LinkedHashMap<String, Object>();
+    alert.put("alert", rule.name());
+    alert.put("expr", expression(rule, step));
     if (!rule.hold().isZero()) {
-      yaml.append("        for: ").append(duration(rule.hold())).append('\n');
+      alert.put("for", duration(rule.hold()));
     }
-    yaml.append("        labels:\n");
-    yaml.append("          severity: ").append(step.severity().word()).append('\n');
-    yaml.append("          threshold: ").append(quoted(number(step.threshold()))).append('\n');
-    yaml.append("        annotations:\n");
-    yaml.append("          summary: ")
-        .append(quoted(template(rule, rule.plainTitle())))
-        .append('\n');
-    yaml.append("          description: ").append(quoted(rule.meaning())).append('\n');
-    var next =
-        template(
-            rule,
-            String.join("\n", rule.next().stream().map(remedy -> placed(rule, remedy)).toList()));
-    yaml.append("          next_steps: ").append(quoted(next)).append('\n');
+    alert.put(
+        "labels",
+        new TreeMap<>(
+            Map.of("severity", step.severity().word(), "threshold", number(step.threshold()))));
+    alert.put("annotations", annotations);
+    return alert;
   }
 
   /// Prometheus knows a host by its name in the configuration, which need not be one that ssh
@@ -78,9 +80,5 @@ public final class PrometheusRules {
     return value == Math.rint(value)
         ? Long.toString((long) value)
         : String.format(Locale.ROOT, "%s", value);
-  }
-
-  private static String quoted(String text) {
-    return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n") + '"';
   }
 }
