@@ -61,6 +61,7 @@
     <module>cluster/driver</module>
     <module>access/accounts</module>
     <module>access/oidc</module>
+    <module>manage/operations/service</module>
     <module>access/rest</module>
     <module>access/cli</module>
     <module>access/console</module>
@@ -439,6 +440,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>tuning</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>service</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

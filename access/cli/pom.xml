@@ -18,92 +18,11 @@
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>thin</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>pools</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>buckets</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>s3</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>fuse</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>rest</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>storage</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>commands</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>lvm</artifactId>
-    </dependency>
-    <!-- Found as a service provider. -->
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>ceph</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>policies</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>state</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>configuration</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>audit</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>agent</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>alerts</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>forecasts</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>reports</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>doctor</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>tuning</artifactId>
+      <artifactId>service</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>driver</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>

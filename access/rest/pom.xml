@@ -18,19 +18,15 @@
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>service</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>accounts</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>agent</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
       <artifactId>http</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>nbd</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
@@ -63,14 +59,6 @@
     <dependency>
       <groupId>io.prometheus</groupId>
       <artifactId>prometheus-metrics-exposition-textformats</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>driver</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>s3</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>

@@ -8,7 +8,7 @@ module io.lumeo.cli {
   requires transitive io.lumeo.commands;
   requires transitive io.lumeo.lvm;
   requires transitive io.lumeo.pools;
-  requires transitive io.lumeo.rest;
+  requires transitive io.lumeo.service;
   requires transitive io.lumeo.storage;
   requires transitive io.lumeo.thin;
   requires io.lumeo.audit;

@@ -7,7 +7,7 @@ module io.lumeo.rest {
   requires transitive io.lumeo.agent;
   requires io.lumeo.cluster.driver;
   requires io.lumeo.http;
-  requires io.lumeo.nbd;
+  requires transitive io.lumeo.service;
   requires transitive io.lumeo.oidc;
   requires transitive io.lumeo.pools;
   requires io.lumeo.s3;
@@ -23,6 +23,5 @@ module io.lumeo.rest {
   requires static transitive org.jspecify;
 
   exports io.lumeo.rest;
-  exports io.lumeo.rest.client;
   exports io.lumeo.rest.operations;
 }

@@ -2,11 +2,11 @@ package io.lumeo.server;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cluster.backup.BackupPlace;
 import io.lumeo.cluster.node.MasterExport;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.service.local.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;

@@ -3,11 +3,11 @@ package io.lumeo.server;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.PoolLocation;
-import io.lumeo.cli.operations.ConfigurationFile;
-import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.configuration.ServerSettings;
-import io.lumeo.rest.client.ServerClient;
+import io.lumeo.service.client.ServerClient;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.io.IOException;
@@ -58,7 +58,7 @@ final class LoginCommand implements Callable<Integer> {
 
   /// `lumeo up` makes a pool where it finds none.
   private static String howToStart(Path folder) {
-    if (PoolLocation.holdsPool(folder)) {
+    if (PoolDirectories.holdsPool(folder)) {
       return "start one with 'lumeo up %s'".formatted(Words.quoted(folder.toString()));
     }
     return Files.exists(folder) ? "start its server" : "make a pool with 'lumeo up'";
@@ -66,7 +66,7 @@ final class LoginCommand implements Callable<Integer> {
 
   /// `lumeo serve` keeps its token with its pool, or with its state if it serves no pool.
   private Path usualFolder() throws IOException {
-    var pool = PoolLocation.defaultDirectory(environment.variables());
+    var pool = PoolDirectories.defaultDirectory(environment.variables());
     var file = ConfigurationFile.of(null, environment);
     if (Files.isDirectory(pool) || !Files.exists(file.path())) {
       return pool;

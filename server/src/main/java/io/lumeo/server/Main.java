@@ -5,11 +5,11 @@ import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.AllCommands;
-import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.service.StopSignal;
+import io.lumeo.service.local.ProcessEnvironment;
 import java.util.List;
 import java.util.stream.Stream;
 

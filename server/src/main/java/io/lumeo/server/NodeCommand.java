@@ -2,10 +2,10 @@ package io.lumeo.server;
 
 import io.lumeo.agent.Signals;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.StopSignal;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.RestartingNode;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.service.StopSignal;
 import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -2,9 +2,9 @@ package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
-import io.lumeo.cli.operations.ConfigurationFile;
-import io.lumeo.cli.operations.PoolConfiguration;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.config.PoolConfiguration;
 import java.io.IOException;
 import java.nio.file.Path;
 

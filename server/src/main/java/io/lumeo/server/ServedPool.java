@@ -11,7 +11,7 @@ import io.lumeo.pools.IoView;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.Serving;
 import io.lumeo.pools.Turn;
-import io.lumeo.rest.client.RunningServer;
+import io.lumeo.service.client.RunningServer;
 import io.lumeo.storage.Records;
 import io.lumeo.thin.PoolEvent;
 import io.lumeo.thin.PoolFiles;

@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.pools.PoolFormat;
-import io.lumeo.rest.client.RunningServer;
+import io.lumeo.service.client.RunningServer;
 import io.lumeo.storage.Units;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;

@@ -1,6 +1,6 @@
 package io.lumeo.server;
 
-import io.lumeo.cli.StopSignal;
+import io.lumeo.service.StopSignal;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 

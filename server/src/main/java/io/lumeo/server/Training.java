@@ -2,9 +2,9 @@ package io.lumeo.server;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.StopSignal;
-import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.service.StopSignal;
+import io.lumeo.service.local.ProcessEnvironment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -6,11 +6,12 @@ import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.TwoFiles;
-import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cli.pools.PoolFormat;
-import io.lumeo.rest.client.RunningServer;
+import io.lumeo.service.StopSignal;
+import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.thin.PoolFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -96,9 +97,9 @@ final class UpCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     if (directory.equals(UNNAMED)) {
-      directory = PoolLocation.defaultDirectory(environment.variables());
+      directory = PoolDirectories.defaultDirectory(environment.variables());
     }
-    PoolLocation.refuseCluster(directory);
+    PoolDirectories.refuseCluster(directory);
     try (var log = verbose ? null : LogFile.begin(directory);
         var server = Server.start(options(), this::openOperations);
         var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {

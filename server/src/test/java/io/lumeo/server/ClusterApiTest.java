@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cli.operations.ConfigurationFile;
-import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import io.lumeo.testing.InMemory;

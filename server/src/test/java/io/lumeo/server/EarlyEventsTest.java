@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.service.local.ProcessEnvironment;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.URI;

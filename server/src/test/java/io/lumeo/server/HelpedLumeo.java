@@ -1,10 +1,10 @@
 package io.lumeo.server;
 
-import io.lumeo.cli.operations.Connections;
-import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.commands.Commands;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.commands.helper.HelperCommands;
+import io.lumeo.service.local.Connections;
+import io.lumeo.service.local.ProcessEnvironment;
 import java.nio.file.Path;
 
 /// `lumeo` on a host whose LVM is in the hands of a helper that a test plays: so the host outlives

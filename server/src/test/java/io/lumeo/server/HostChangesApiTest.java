@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.agent.TimeSource;
-import io.lumeo.cli.operations.ConfigurationFile;
-import io.lumeo.cli.operations.Connections;
-import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.commands.Commands;
 import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.local.Connections;
+import io.lumeo.service.local.ProcessEnvironment;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -9,7 +9,7 @@ import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.AppenderBase;
 import io.lumeo.accounts.Accounts;
 import io.lumeo.rest.RestServer;
-import io.lumeo.rest.Token;
+import io.lumeo.service.client.Token;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Json;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package io.lumeo.server;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.StopSignal;
-import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.service.StopSignal;
+import io.lumeo.service.local.ProcessEnvironment;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.Reader;

@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.rest.client.ServerClient;
+import io.lumeo.service.client.ServerClient;
 import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;

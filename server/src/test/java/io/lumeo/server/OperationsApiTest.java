@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.storage.Json;
 import io.lumeo.testing.Timeouts;
 import java.io.BufferedReader;

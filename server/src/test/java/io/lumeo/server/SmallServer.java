@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.nbd.NbdClient;
 import io.lumeo.rest.Route;
+import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Json;
 import io.lumeo.testing.OpenIdProvider;

@@ -8,10 +8,10 @@ import static org.assertj.core.api.InstanceOfAssertFactories.MAP;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.operations.ConfigurationFile;
-import io.lumeo.cli.operations.Connections;
-import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.commands.Commands;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.local.Connections;
+import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.Json;

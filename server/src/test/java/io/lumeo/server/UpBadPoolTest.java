@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.testing.MetadataFile;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;

@@ -55,6 +55,7 @@ public final class CliCommandFormatter implements CommandFormatter {
       case LIST_VOLUMES -> "volume list";
       case SHOW_VOLUME -> "volume show";
       case MOUNT_VOLUME -> "volume mount";
+      case UNMOUNT_VOLUME -> "volume umount {name} --dir {directory}";
       case RESIZE_VOLUME -> "volume resize {name} {size}";
       case TRIM_VOLUME -> "volume trim {name}";
       case TRASH_VOLUME -> "volume delete {name} --keep-for {time}";
@@ -88,6 +89,8 @@ public final class CliCommandFormatter implements CommandFormatter {
       case VERIFY_AUDIT_LOG -> "audit verify";
       case CHECK_CONFIG -> "config check --config {file}";
       case APPLY_CONFIG -> "config apply";
+      case SHOW_CONFIG_HISTORY -> "config history";
+      case IMPORT_CONFIG -> "config import";
       case LIST_BACKUPS -> "bucket list {bucket}";
       case LIST_TRASHED_BACKUPS -> "bucket list {bucket} --trash";
       case RESTORE_TRASHED_BACKUP -> "bucket restore {bucket} {name}";

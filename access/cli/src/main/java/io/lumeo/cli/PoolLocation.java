@@ -1,7 +1,9 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.rest.client.ServedFrom;
+import io.lumeo.service.client.ServedFrom;
+import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.local.Variables;
 import io.lumeo.storage.Words;
 import io.lumeo.thin.PoolFiles;
 import java.io.IOException;
@@ -19,8 +21,6 @@ public class PoolLocation {
       "The pool's directory (default: $LUMEO_DIR, else this folder if it holds a pool, else"
           + " ./lumeo-data).";
 
-  private static final String DEFAULT_DIRECTORY = "lumeo-data";
-
   private final Variables variables;
 
   /// For picocli to fill.
@@ -35,70 +35,6 @@ public class PoolLocation {
 
   @Mixin TwoFiles twoFiles = new TwoFiles();
 
-  /// The directory of a command that names none, whether it holds a pool or not.
-  ///
-  /// @throws StorageException.Denied if the working folder has a [stranger's][#whyUntrusted] pool
-  public static Path defaultDirectory(Variables variables) throws IOException {
-    var named = variables.get("LUMEO_DIR");
-    if (named.isPresent()) {
-      return Path.of(named.get());
-    }
-    var found = poolIn(Path.of("."));
-    if (found.isPresent()) {
-      var why = whyUntrusted(found.get(), variables.get("SUDO_UID"));
-      if (why.isPresent()) {
-        throw new StorageException.Denied(why.get());
-      }
-    }
-    return found.filter(Path.of(".")::equals).orElse(Path.of(DEFAULT_DIRECTORY));
-  }
-
-  /// Why a pool that was found in the working folder is not used unless it is named; empty if it
-  /// may be. Anybody can leave a pool in `/tmp`, and would get what was meant for this host. As
-  /// with git's `safe.directory`, the folder must be the caller's, root's, or that of who ran
-  /// `sudo`.
-  public static Optional<String> whyUntrusted(Path folder, Optional<String> sudoUid)
-      throws IOException {
-    var owner = Files.getAttribute(folder, "unix:uid").toString();
-    return owner.equals("0")
-            || owner.equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid").toString())
-            || sudoUid.filter(owner::equals).isPresent()
-        ? Optional.empty()
-        : Optional.of(
-            "the pool in %s belongs to user %s and is used only if it is named; add --dir with that folder, or --host local for this host"
-                .formatted(folder, Files.getOwner(folder).getName()));
-  }
-
-  /// The pool of someone who stands in `folder`: that folder, or its `lumeo-data`.
-  public static Optional<Path> poolIn(Path folder) {
-    return holdsPool(folder)
-        ? Optional.of(folder)
-        : Optional.of(folder.resolve(DEFAULT_DIRECTORY)).filter(PoolLocation::holdsPool);
-  }
-
-  /// Whether there is a pool in a folder, or the remains of one.
-  public static boolean holdsPool(Path folder) {
-    var files = PoolFiles.in(folder);
-    return Files.exists(files.metadata()) || files.hasLostMetadata();
-  }
-
-  /// Whether a folder is that of a cluster: it has an administrator's credentials, and no pool.
-  public static boolean holdsCluster(Path folder) {
-    return Files.exists(folder.resolve("admin/masters")) && !holdsPool(folder);
-  }
-
-  /// Refuses [a cluster's folder][#holdsCluster], also as the working folder that lacks the default
-  /// directory. A pool made there would hide the cluster.
-  public static void refuseCluster(Path directory) throws StorageException {
-    boolean isLacking = directory.equals(Path.of(DEFAULT_DIRECTORY)) && Files.notExists(directory);
-    var folder = isLacking ? Path.of(".") : directory;
-    if (holdsCluster(folder)) {
-      throw new StorageException.InvalidArgument(
-          "%1$s is the folder of a cluster, and this command is for a pool in a folder of its own; name such a folder, or see 'lumeo cluster status --dir %1$s'"
-              .formatted(folder.toAbsolutePath().normalize()));
-    }
-  }
-
   /// Whether the pool is in a directory, where a server can be found.
   public boolean isDirectory() {
     return !twoFiles.areGiven();
@@ -106,7 +42,7 @@ public class PoolLocation {
 
   public Path directory() throws IOException {
     if (directory == null) {
-      directory = defaultDirectory(variables);
+      directory = PoolDirectories.defaultDirectory(variables);
       isDefault = true;
     }
     return directory;
@@ -115,7 +51,7 @@ public class PoolLocation {
   /// The same for its directory, if it has one.
   public void refuseCluster() throws IOException {
     if (isDirectory()) {
-      refuseCluster(directory());
+      PoolDirectories.refuseCluster(directory());
     }
   }
 

@@ -3,9 +3,10 @@ package io.lumeo.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.operations.AllCommands;
-import io.lumeo.cli.operations.Connections;
-import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.commands.Commands;
+import io.lumeo.service.StopSignal;
+import io.lumeo.service.local.Connections;
+import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.storage.Json;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package io.lumeo.cli;
 
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.cli.operations.AllCommands;
+import io.lumeo.service.StopSignal;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.StringReader;

@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.rest.client.DirectoryPool;
+import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.WithFileSystem;
 import io.lumeo.storage.Inventory;

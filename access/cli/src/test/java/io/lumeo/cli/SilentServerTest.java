@@ -2,9 +2,9 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.rest.NetworkNamespace;
-import io.lumeo.rest.Token;
-import io.lumeo.rest.client.RunningServer;
+import io.lumeo.service.client.NetworkNamespace;
+import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.Token;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

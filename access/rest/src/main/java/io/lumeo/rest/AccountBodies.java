@@ -70,9 +70,6 @@ public final class AccountBodies {
   /// @param address where the browser goes on
   public record ProviderStart(String address) {}
 
-  /// The owner's one-time sign-in link, valid for ten minutes.
-  public record LinkView(String path) {}
-
   /// A new user.
   public record UserRequest(String name, Role role, String password) {
     /// Never the password: records end up in logs.

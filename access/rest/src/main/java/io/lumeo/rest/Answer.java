@@ -1,5 +1,6 @@
 package io.lumeo.rest;
 
+import io.lumeo.service.client.ErrorResponse;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import java.io.IOException;

@@ -5,6 +5,7 @@ import io.lumeo.accounts.Caller;
 import io.lumeo.accounts.Caller.Via;
 import io.lumeo.accounts.Role;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.service.client.Token;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Locale;

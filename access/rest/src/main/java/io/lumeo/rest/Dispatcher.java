@@ -3,6 +3,7 @@ package io.lumeo.rest;
 import io.lumeo.accounts.Caller;
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.service.client.DriverBodies;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -114,7 +115,8 @@ record Dispatcher(
     var moved = MOVED.matcher(request.rawPath());
     var successor =
         moved.matches()
-            ? "; it has moved: ask /api/v1/systems/%s/%s".formatted(RestServer.OWN, moved.group(1))
+            ? "; it has moved: ask /api/v1/systems/%s/%s"
+                .formatted(DriverBodies.OWN, moved.group(1))
             : "";
     return new StorageException.NotFound("there is no resource " + request.rawPath() + successor);
   }

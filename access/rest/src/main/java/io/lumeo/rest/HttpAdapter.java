@@ -12,6 +12,9 @@ import io.helidon.webserver.http.ServerResponse;
 import io.lumeo.http.ConnectionLimits;
 import io.lumeo.http.Exchange;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.service.client.DriverBodies;
+import io.lumeo.service.client.ErrorResponse;
+import io.lumeo.service.client.Token;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -102,7 +105,7 @@ final class HttpAdapter {
   }
 
   private static boolean isWatched(Request request) {
-    return request.header("Accept").contains(ProgressLines.MEDIA_TYPE);
+    return request.header("Accept").contains(DriverBodies.PROGRESS_MEDIA_TYPE);
   }
 
   /// HEAD, which monitors use, is handled as GET.
@@ -145,7 +148,7 @@ final class HttpAdapter {
 
   private static OutputStream begin(ServerResponse response) {
     guard(response);
-    response.header("Content-Type", ProgressLines.MEDIA_TYPE);
+    response.header("Content-Type", DriverBodies.PROGRESS_MEDIA_TYPE);
     return response.outputStream();
   }
 

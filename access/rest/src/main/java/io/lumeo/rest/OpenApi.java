@@ -2,6 +2,7 @@ package io.lumeo.rest;
 
 import static java.util.Objects.requireNonNull;
 
+import io.lumeo.service.client.ErrorResponse;
 import io.lumeo.storage.Records;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;

@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 /// The response starts with the first line, so an earlier failure gets a normal error response. If
 /// the client disconnects, the work is asked to stop.
 public final class ProgressLines implements Progress {
-  public static final String MEDIA_TYPE = "application/x-ndjson";
 
   private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
   private static final Logger LOG = System.getLogger(ProgressLines.class.getName());

@@ -2,6 +2,8 @@ package io.lumeo.rest;
 
 import io.lumeo.accounts.Caller;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.service.audit.Difference;
+import io.lumeo.service.client.ErrorResponse;
 import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.lang.System.Logger;

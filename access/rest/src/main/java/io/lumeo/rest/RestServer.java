@@ -16,6 +16,8 @@ import io.lumeo.http.HttpLimits;
 import io.lumeo.oidc.Provider;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.service.client.ErrorResponse;
+import io.lumeo.service.client.Token;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Json;
@@ -41,8 +43,6 @@ import org.jspecify.annotations.Nullable;
 /// [Authenticator] says who asks and the [Router] what is asked; and what changes something goes
 /// through [ChangeRequests], the rest through [Bulkheads].
 public final class RestServer implements AutoCloseable {
-  /// Stands in a path for the served pool and its system, whatever the server calls them.
-  public static final String OWN = "_own";
 
   private static final Duration STOP_GRACE = Duration.ofSeconds(5);
 

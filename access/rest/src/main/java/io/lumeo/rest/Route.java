@@ -191,7 +191,7 @@ public final class Route {
     try {
       return action.answer(call);
     } catch (StorageFailure failure) {
-      throw ErrorResponse.exception(failure);
+      throw HttpProblem.of(failure);
     } catch (InterruptedException _) {
       throw Workers.stopping();
     }

@@ -8,6 +8,7 @@ import io.lumeo.accounts.Role;
 import io.lumeo.block.StorageException;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.client.HealthView;
 import io.lumeo.thin.PoolMode;
 import java.io.IOException;
 import java.util.List;

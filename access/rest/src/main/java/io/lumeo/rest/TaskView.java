@@ -1,5 +1,6 @@
 package io.lumeo.rest;
 
+import io.lumeo.service.client.ErrorResponse;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

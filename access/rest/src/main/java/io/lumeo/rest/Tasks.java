@@ -3,6 +3,7 @@ package io.lumeo.rest;
 import io.lumeo.accounts.Caller;
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.ProblemCode;
+import io.lumeo.service.client.ErrorResponse;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Records;

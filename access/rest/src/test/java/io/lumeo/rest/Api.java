@@ -12,6 +12,7 @@ import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.rest.operations.Resources;
 import io.lumeo.rest.operations.ServedSystems;
+import io.lumeo.service.client.Token;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Json;
 import io.lumeo.testing.Timeouts;

@@ -3,6 +3,7 @@ package io.lumeo.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.client.ErrorResponse;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -35,7 +36,7 @@ class ErrorResponseTest {
   @ParameterizedTest
   @MethodSource("failures")
   void aFailureIsTheSameAtTheOtherEnd(StorageFailure failure, int status) {
-    var problem = ErrorResponse.of(ErrorResponse.exception(failure));
+    var problem = ErrorResponse.of(HttpProblem.of(failure));
 
     assertThat(problem.status()).isEqualTo(status);
     assertThat(problem.code()).isEqualTo(failure.problem().code());

@@ -7,6 +7,7 @@ import io.lumeo.accounts.GroupRoles;
 import io.lumeo.accounts.Role;
 import io.lumeo.oidc.Client;
 import io.lumeo.oidc.Provider;
+import io.lumeo.service.client.ErrorResponse;
 import io.lumeo.testing.OpenIdProvider;
 import java.net.URI;
 import java.net.http.HttpRequest;

@@ -2,7 +2,7 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.rest.client.RunningServer;
+import io.lumeo.service.client.RunningServer;
 import io.lumeo.testing.SmallDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -157,10 +157,48 @@ class LayersTest {
                   Set.of("cluster.files", "cluster.protocol", "commands", "block", "block.linux")),
               entry(
                   "rest",
-                  Set.of("accounts", "http", "oidc", "state", "storage", "pools", "thin", "block")),
+                  Set.of(
+                      "service",
+                      "accounts",
+                      "http",
+                      "oidc",
+                      "state",
+                      "storage",
+                      "pools",
+                      "thin",
+                      "block")),
               entry(
-                  "rest.client",
-                  Set.of("rest", "accounts", "storage", "pools", "thin", "nbd", "block")),
+                  "service",
+                  Set.of(
+                      "accounts",
+                      "agent",
+                      "agent.runs",
+                      "agent.watch",
+                      "alerts",
+                      "audit",
+                      "block",
+                      "buckets",
+                      "cluster.backup",
+                      "cluster.driver",
+                      "cluster.files",
+                      "cluster.protocol",
+                      "commands",
+                      "commands.helper",
+                      "configuration",
+                      "copies",
+                      "doctor",
+                      "forecasts",
+                      "fuse",
+                      "lvm",
+                      "nbd",
+                      "policies",
+                      "pools",
+                      "reports",
+                      "s3",
+                      "state",
+                      "storage",
+                      "thin",
+                      "tuning")),
               entry(
                   "rest.operations",
                   Set.of(
@@ -169,7 +207,7 @@ class LayersTest {
                       "s3",
                       "cluster.protocol",
                       "rest",
-                      "rest.client",
+                      "service",
                       "accounts",
                       "agent",
                       "agent.runs",
@@ -184,8 +222,8 @@ class LayersTest {
                       "state",
                       "pools",
                       "block")),
-              entry("cli", Set.of("rest.client", "pools", "thin", "nbd", "block", "storage")),
-              entry("cli.storage", Set.of("cli", "agent", "block", "storage")),
+              entry("cli", Set.of("service", "pools", "thin", "nbd", "block", "storage")),
+              entry("cli.storage", Set.of("service", "cli", "agent", "block", "storage")),
               entry(
                   "cli.pools",
                   Set.of(
@@ -193,7 +231,7 @@ class LayersTest {
                       "cli.storage",
                       "agent",
                       "rest",
-                      "rest.client",
+                      "service",
                       "pools",
                       "thin",
                       "nbd",
@@ -202,6 +240,7 @@ class LayersTest {
               entry(
                   "cli.cluster",
                   Set.of(
+                      "service",
                       "cluster.backup",
                       "cluster.files",
                       "accounts",
@@ -216,7 +255,7 @@ class LayersTest {
                       "cluster.protocol",
                       "storage",
                       "block")),
-              entry("cli.lvm", Set.of("cli", "cli.storage", "storage")),
+              entry("cli.lvm", Set.of("service", "cli", "cli.storage", "storage")),
               entry(
                   "cli.operations",
                   Set.of(
@@ -226,7 +265,7 @@ class LayersTest {
                       "cli.pools",
                       "cli.storage",
                       "rest",
-                      "rest.client",
+                      "service",
                       "pools",
                       "block",
                       "storage",
@@ -268,7 +307,7 @@ class LayersTest {
                       "accounts",
                       "oidc",
                       "rest",
-                      "rest.client",
+                      "service",
                       "rest.operations",
                       "pools",
                       "nbd",
@@ -278,6 +317,7 @@ class LayersTest {
               entry(
                   "benchmarks",
                   Set.of(
+                      "service",
                       "cluster.erasure",
                       "cluster.files",
                       "cluster.network",
@@ -314,7 +354,7 @@ class LayersTest {
     var packages = new TreeSet<String>();
     for (var type : Production.CLASSES) {
       if (!isDescriptor(type)) {
-        packages.add(type.getPackageName());
+        packages.add(layerOf(type));
       }
     }
     assertThat(packages).isSubsetOf(ARROWS.keySet().stream().map(LayersTest::ours).toList());
@@ -335,15 +375,16 @@ class LayersTest {
     known.add(ours("format"));
     known.add(ours("problem")); // every package may report problems
     classes()
-        .that()
-        .resideInAPackage(ours(from))
+        .that(
+            DescribedPredicate.<JavaClass>describe(
+                "are in " + from, type -> layerOf(type).equals(ours(from))))
         .should(
             onlyDependOnClassesThat(
                 new DescribedPredicate<JavaClass>("are foreign or in " + known) {
                   @Override
                   public boolean test(JavaClass type) {
                     return !type.getPackageName().startsWith("io.lumeo")
-                        || known.contains(type.getPackageName());
+                        || known.contains(layerOf(type));
                   }
                 }))
         .allowEmptyShould(true)
@@ -394,5 +435,11 @@ class LayersTest {
 
   private static String ours(String leaf) {
     return "io.lumeo." + leaf;
+  }
+
+  /// The package of a class. All packages of the service module count as one.
+  private static String layerOf(JavaClass type) {
+    var name = type.getPackageName();
+    return name.startsWith(ours("service.")) ? ours("service") : name;
   }
 }

@@ -3,7 +3,7 @@ package io.lumeo.compatibility;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.rest.client.DirectoryPool;
+import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;

@@ -2,10 +2,10 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cli.operations.ServedVolumes;
 import io.lumeo.commands.LocalCommands;
-import io.lumeo.rest.client.DirectoryPool;
 import io.lumeo.server.WholeCommand;
+import io.lumeo.service.client.DirectoryPool;
+import io.lumeo.service.local.ServedVolumes;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;

@@ -15,7 +15,7 @@ import io.lumeo.alerts.MetricsPage;
 import io.lumeo.alerts.Observation;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.configuration.Secrets;
-import io.lumeo.rest.client.DirectoryPool;
+import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Tool;
 import io.lumeo.thin.PoolFiles;

@@ -10,7 +10,7 @@ import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
-import io.lumeo.rest.client.DirectoryPool;
+import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.Inspection;

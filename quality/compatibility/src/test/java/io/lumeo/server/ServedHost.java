@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
-import io.lumeo.cli.operations.ConfigurationFile;
-import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.local.ProcessEnvironment;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -2,12 +2,12 @@ package io.lumeo.cli.cluster;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ProgressBar;
-import io.lumeo.cli.StopSignal;
 import io.lumeo.cluster.files.Etags;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.service.StopSignal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;

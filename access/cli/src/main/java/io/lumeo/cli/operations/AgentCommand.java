@@ -3,6 +3,8 @@ package io.lumeo.cli.operations;
 import io.lumeo.agent.AgentProcess;
 import io.lumeo.agent.Monitoring;
 import io.lumeo.block.StorageException;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.local.ConfiguredHosts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;

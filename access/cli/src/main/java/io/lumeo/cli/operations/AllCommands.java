@@ -3,7 +3,6 @@ package io.lumeo.cli.operations;
 import io.lumeo.agent.Monitoring;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
-import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.cluster.AccessKeyCommands;
 import io.lumeo.cli.cluster.ClientCommands;
 import io.lumeo.cli.cluster.ClusterCommands;
@@ -12,6 +11,8 @@ import io.lumeo.cli.lvm.LvmCommands;
 import io.lumeo.cli.pools.PoolVerbs;
 import io.lumeo.cli.storage.StorageCommands;
 import io.lumeo.cli.storage.StorageSession;
+import io.lumeo.service.StopSignal;
+import io.lumeo.service.local.ProcessEnvironment;
 import java.util.List;
 import java.util.stream.Stream;
 

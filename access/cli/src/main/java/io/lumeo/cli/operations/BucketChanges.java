@@ -7,6 +7,8 @@ import io.lumeo.buckets.StoredCopy;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.local.LocalOperations;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;

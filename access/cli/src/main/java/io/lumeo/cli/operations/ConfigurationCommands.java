@@ -15,6 +15,7 @@ import io.lumeo.configuration.ConfigurationSchema;
 import io.lumeo.configuration.Mistake;
 import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.SourceText;
+import io.lumeo.service.config.ConfigurationActivation;
 import io.lumeo.state.Database;
 import java.io.IOException;
 import java.nio.file.Files;

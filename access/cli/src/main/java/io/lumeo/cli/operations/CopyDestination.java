@@ -4,9 +4,9 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.pools.NewPool;
 import io.lumeo.configuration.HostSettings;
+import io.lumeo.service.local.PoolDirectories;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
@@ -76,7 +76,9 @@ record CopyDestination(String system, Optional<String> pool) {
   /// @throws StorageException if none may be made there
   boolean needsPool() throws StorageException {
     var folder = Address.folderOf(system).orElse(null);
-    if (folder == null || PoolLocation.holdsPool(folder) || PoolLocation.holdsCluster(folder)) {
+    if (folder == null
+        || PoolDirectories.holdsPool(folder)
+        || PoolDirectories.holdsCluster(folder)) {
       return false;
     }
     var parent = folder.toAbsolutePath().normalize().getParent();

@@ -8,6 +8,7 @@ import io.lumeo.buckets.SnapshotDownload;
 import io.lumeo.buckets.StoredCopy;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.copies.Copied;
+import io.lumeo.service.local.LocalOperations;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;

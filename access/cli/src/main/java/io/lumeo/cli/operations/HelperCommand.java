@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.commands.helper.HelperServer;
+import io.lumeo.service.local.Connections;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -20,7 +21,6 @@ import picocli.CommandLine.Option;
           + " The kernel says who that is."
     })
 final class HelperCommand implements Callable<Integer> {
-  static final Path SOCKET = Path.of("/run/lumeo-helper/socket");
 
   private final OperationsSession session;
 
@@ -28,7 +28,7 @@ final class HelperCommand implements Callable<Integer> {
       names = "--socket",
       paramLabel = "FILE",
       description = "Where it listens (default: /run/lumeo-helper/socket).")
-  private Path socket = SOCKET;
+  private Path socket = Connections.HELPER_SOCKET;
 
   @Option(
       names = "--user",

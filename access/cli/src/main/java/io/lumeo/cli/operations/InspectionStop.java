@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.cli.StopSignal;
+import io.lumeo.service.StopSignal;
 import io.lumeo.storage.Progress;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;

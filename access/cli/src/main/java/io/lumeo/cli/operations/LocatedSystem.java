@@ -10,12 +10,17 @@ import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.SystemOptions;
-import io.lumeo.cli.pools.MountGuard;
 import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.rest.client.RunningServer;
+import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.config.PoolConfiguration;
+import io.lumeo.service.local.ConfiguredHosts;
+import io.lumeo.service.local.LocalOperations;
+import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.mount.MountGuard;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
@@ -126,7 +131,7 @@ public record LocatedSystem(
 
   @Override
   public Optional<String> whyServerGivesNoAddress() throws StorageFailure, IOException {
-    var pool = folder().filter(PoolLocation::holdsPool);
+    var pool = folder().filter(PoolDirectories::holdsPool);
     if (pool.isEmpty()) {
       return Optional.empty();
     }
@@ -212,7 +217,7 @@ public record LocatedSystem(
   public void keep(String pool, SpaceCounts counts) throws IOException {
     var folder = state.toAbsolutePath().getParent();
     if (folder != null
-        && PoolLocation.holdsPool(folder)
+        && PoolDirectories.holdsPool(folder)
         && PoolConfiguration.ownState(folder).isEmpty()) {
       throw new StorageException.Denied("%s is another user's or read-only".formatted(folder));
     }

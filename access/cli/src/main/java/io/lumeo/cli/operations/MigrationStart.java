@@ -8,6 +8,8 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
+import io.lumeo.service.config.PoolConfiguration;
+import io.lumeo.service.local.ConfiguredHosts;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;

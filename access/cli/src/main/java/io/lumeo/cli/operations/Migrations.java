@@ -13,6 +13,8 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.SourceText;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.local.LocalOperations;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;

@@ -13,6 +13,7 @@ import io.lumeo.configuration.ReportSettings.Format;
 import io.lumeo.configuration.TimetableSettings;
 import io.lumeo.reports.HtmlReport;
 import io.lumeo.reports.MarkdownReport;
+import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -5,6 +5,7 @@ import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.service.local.LocalOperations;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.Inventory;

@@ -8,6 +8,7 @@ import io.lumeo.buckets.Bucket;
 import io.lumeo.buckets.BucketUrl;
 import io.lumeo.buckets.SnapshotUpload;
 import io.lumeo.buckets.StoredCopy;
+import io.lumeo.service.local.LocalOperations;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.NameResolver;

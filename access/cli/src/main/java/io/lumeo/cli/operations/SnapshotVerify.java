@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.runs.VerificationRun;
+import io.lumeo.service.local.LocalOperations;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,12 +3,17 @@ package io.lumeo.cli.operations;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
 import io.lumeo.buckets.BucketUrl;
-import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.operations.LocatedSystem.Configured;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
-import io.lumeo.rest.client.RunningServer;
+import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.config.PoolConfiguration;
+import io.lumeo.service.local.ConfiguredHosts;
+import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.local.ServedOnly;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -250,7 +255,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
   // --- pools
 
   private LocatedSystem inFolder(String prefix, Path folder) throws StorageFailure, IOException {
-    if (PoolLocation.holdsCluster(folder)) {
+    if (PoolDirectories.holdsCluster(folder)) {
       var configuration = PoolConfiguration.readOfCluster(folder);
       return located(
           prefix, new Host(configuration.hosts().getFirst(), Optional.of(configuration)));
@@ -332,7 +337,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
 
   private Optional<Configuration> folderConfiguration() throws IOException {
     var folder = defaultFolder().filter(Files::isDirectory);
-    if (folder.isPresent() && PoolLocation.holdsCluster(folder.get())) {
+    if (folder.isPresent() && PoolDirectories.holdsCluster(folder.get())) {
       return Optional.of(PoolConfiguration.readOfCluster(folder.get()));
     }
     return folder.isPresent() && PoolConfiguration.mayNameOthers(folder.get())

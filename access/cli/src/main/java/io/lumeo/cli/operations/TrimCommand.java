@@ -7,6 +7,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.Size;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.TrimSettings;
+import io.lumeo.service.local.LocalOperations;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;

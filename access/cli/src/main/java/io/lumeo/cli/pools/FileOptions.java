@@ -2,7 +2,7 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.Output;
 import io.lumeo.cli.PoolLocation;
-import io.lumeo.cli.Variables;
+import io.lumeo.service.local.Variables;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 

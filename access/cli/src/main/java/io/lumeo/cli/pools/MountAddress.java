@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.storage.StorageSession;
+import io.lumeo.service.mount.GatewayFolder;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;

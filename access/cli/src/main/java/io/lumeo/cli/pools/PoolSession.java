@@ -5,8 +5,8 @@ import io.lumeo.cli.Console;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.ProgressBar;
-import io.lumeo.cli.Variables;
-import io.lumeo.rest.client.RunningServer;
+import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.local.Variables;
 import java.io.IOException;
 import java.nio.file.Path;
 

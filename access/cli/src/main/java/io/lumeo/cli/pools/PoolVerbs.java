@@ -2,8 +2,8 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
-import io.lumeo.cli.Variables;
 import io.lumeo.cli.storage.StorageSession;
+import io.lumeo.service.local.Variables;
 import java.util.List;
 
 /// The verbs that only Lumeo's own pools have. They join the shared `pool` and `volume` commands.

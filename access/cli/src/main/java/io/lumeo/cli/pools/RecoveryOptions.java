@@ -1,7 +1,7 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.cli.Size;
-import io.lumeo.cli.Variables;
+import io.lumeo.service.local.Variables;
 import io.lumeo.thin.Recovery;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,7 +2,11 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.storage.StorageSession;
-import io.lumeo.rest.client.ServerClient;
+import io.lumeo.service.client.ServerClient;
+import io.lumeo.service.mount.FileSystemType;
+import io.lumeo.service.mount.GatewayFolder;
+import io.lumeo.service.mount.Mounts;
+import io.lumeo.service.mount.Tools;
 import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;

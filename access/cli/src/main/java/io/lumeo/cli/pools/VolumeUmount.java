@@ -2,6 +2,8 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.storage.StorageSession;
+import io.lumeo.service.mount.Mounts;
+import io.lumeo.service.mount.Tools;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.concurrent.Callable;

@@ -2,9 +2,9 @@ package io.lumeo.cli.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.service.local.PoolDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,7 +53,7 @@ class ClusterFolderTest {
 
     lumeo.ok("snapshot copy %s/home:photos@monday %s:lower".formatted(folder, cluster));
 
-    assertThat(PoolLocation.holdsPool(cluster)).isFalse();
+    assertThat(PoolDirectories.holdsPool(cluster)).isFalse();
     assertThat(lumeo.ok("snapshot list %s:".formatted(cluster))).contains("monday");
   }
 }

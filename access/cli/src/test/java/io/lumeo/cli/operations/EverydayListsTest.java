@@ -10,6 +10,7 @@ import io.lumeo.alerts.ChannelContext;
 import io.lumeo.alerts.Metric;
 import io.lumeo.alerts.Rules;
 import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.service.local.ConfiguredHosts;
 import io.lumeo.state.Database;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;

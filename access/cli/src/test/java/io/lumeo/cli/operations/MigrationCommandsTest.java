@@ -8,6 +8,7 @@ import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.thin.PoolFiles;

@@ -20,6 +20,8 @@ import io.lumeo.forecasts.Poll;
 import io.lumeo.forecasts.Samples;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.local.ConfiguredHosts;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateLocation;
 import io.lumeo.testing.PostgresServer;

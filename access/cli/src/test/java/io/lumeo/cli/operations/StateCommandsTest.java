@@ -8,6 +8,7 @@ import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Redaction;
 import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateLocation;
 import io.lumeo.testing.PostgresServer;

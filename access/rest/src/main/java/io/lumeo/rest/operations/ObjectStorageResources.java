@@ -11,7 +11,7 @@ import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
-import io.lumeo.rest.ErrorResponse;
+import io.lumeo.rest.HttpProblem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
@@ -201,7 +201,7 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
             }
           });
     } catch (StorageFailure failure) {
-      throw ErrorResponse.exception(failure);
+      throw HttpProblem.of(failure);
     }
   }
 

@@ -9,9 +9,9 @@ import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
+import io.lumeo.service.client.DriverBodies;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -55,7 +55,7 @@ record ServedPoolResources(ServedSystems systems, OpenPool volumes) implements R
     systems.served(call);
     var pool = volumes.pool();
     var name = call.segment("pool");
-    if (!List.of(pool.name(), pool.uuid(), RestServer.OWN).contains(name)) {
+    if (!List.of(pool.name(), pool.uuid(), DriverBodies.OWN).contains(name)) {
       throw new StorageException.NotFound(
           "there is no pool '%s'; the pool here is '%s'".formatted(name, pool.name()));
     }

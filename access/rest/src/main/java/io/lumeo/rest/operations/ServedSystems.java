@@ -14,7 +14,7 @@ import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.rest.Call;
-import io.lumeo.rest.RestServer;
+import io.lumeo.service.client.DriverBodies;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.PlanView;
@@ -85,7 +85,7 @@ public final class ServedSystems {
     var members = members();
     var own =
         members.stream()
-            .filter(member -> name.equals(RestServer.OWN) && isServed(member))
+            .filter(member -> name.equals(DriverBodies.OWN) && isServed(member))
             .findFirst();
     return own.isPresent() ? own.get() : Member.named(name, members);
   }
@@ -96,7 +96,7 @@ public final class ServedSystems {
     if (!isServed(member)) {
       throw new StorageException.NotFound(
           "%s has no such resource; only the pool that this server serves has: ask systems/%s"
-              .formatted(member.name(), RestServer.OWN));
+              .formatted(member.name(), DriverBodies.OWN));
     }
     return member;
   }

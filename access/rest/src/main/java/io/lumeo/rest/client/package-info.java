@@ -1,6 +1,0 @@
-/// The client side: finds the server of a pool's folder, and makes its pool a `StorageSystem` for
-/// other processes.
-@NullMarked
-package io.lumeo.rest.client;
-
-import org.jspecify.annotations.NullMarked;

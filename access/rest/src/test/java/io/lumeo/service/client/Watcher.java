@@ -1,0 +1,28 @@
+package io.lumeo.service.client;
+
+import io.lumeo.storage.Progress;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Notes the progress that is reported, and cancels once so much is done.
+public final class Watcher implements Progress {
+  public final List<String> told = new ArrayList<>();
+
+  private final long enough;
+  private boolean isCancelled;
+
+  public Watcher(long enough) {
+    this.enough = enough;
+  }
+
+  @Override
+  public void report(String what, long done, long total) {
+    told.add(done + " of " + total);
+    isCancelled = done >= enough;
+  }
+
+  @Override
+  public boolean isCancelled() {
+    return isCancelled;
+  }
+}

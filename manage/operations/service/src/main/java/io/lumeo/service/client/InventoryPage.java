@@ -1,0 +1,121 @@
+package io.lumeo.service.client;
+
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.Volume;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/// A page of an inventory as the server sends it. What volumes have in common is sent once, as a
+/// template: parsing it for each of thousands was the largest cost of a list.
+///
+/// @param system the inventory without its volumes
+/// @param templates volumes in which the fields of a [Row] are blank
+/// @param rows one for each volume of the page
+public record InventoryPage(Inventory system, List<Volume> templates, List<Row> rows) {
+  private static final Row BLANK =
+      new Row(0, "", "", null, null, 0, Collections.emptySortedSet(), null, null);
+
+  /// What differs from volume to volume.
+  ///
+  /// @param template the index of the one that has its other fields
+  /// @param usedBytes of its data; 0 if it has none
+  public record Row(
+      int template,
+      String uuid,
+      String name,
+      @Nullable String origin,
+      @Nullable Instant createdAt,
+      long usedBytes,
+      SortedSet<String> tags,
+      @Nullable String address,
+      @Nullable Long sequence) {
+
+    private static Row of(Volume volume, int template) {
+      var data = volume.data();
+      return new Row(
+          template,
+          volume.uuid(),
+          volume.name(),
+          volume.origin(),
+          volume.createdAt(),
+          data == null ? 0 : data.usedBytes(),
+          volume.tags(),
+          volume.attributes().address(),
+          volume.attributes().sequence());
+    }
+
+    private boolean fitsOneOf(List<Volume> templates) {
+      if (template < 0 || template >= templates.size()) {
+        return false;
+      }
+      var data = templates.get(template).data();
+      return usedBytes >= 0 && usedBytes <= (data == null ? 0 : data.sizeBytes());
+    }
+
+    /// The volume with the fields of this row, and the others of `like`.
+    private Volume filling(Volume like) {
+      var data = like.data();
+      var attributes = like.attributes();
+      return new Volume(
+          uuid,
+          name,
+          like.pool(),
+          like.kind(),
+          like.sizeBytes(),
+          like.path(),
+          data == null ? null : new Usage(data.sizeBytes(), usedBytes),
+          origin,
+          createdAt,
+          tags,
+          like.active(),
+          like.open(),
+          like.readOnly(),
+          like.fileSystem(),
+          like.health(),
+          like.capabilities(),
+          like.layout(),
+          new Volume.Attributes(
+              address,
+              attributes.quotaBytes(),
+              attributes.externalOrigin(),
+              attributes.exclusiveBytes(),
+              attributes.dataPool(),
+              sequence));
+    }
+  }
+
+  public InventoryPage {
+    for (var row : rows) {
+      if (!row.fitsOneOf(templates)) {
+        throw new IllegalArgumentException("a row of the inventory does not fit its template");
+      }
+    }
+  }
+
+  /// The page with these volumes of an inventory.
+  public static InventoryPage of(Inventory all, List<Volume> volumes) {
+    var templates = new LinkedHashMap<Volume, Integer>();
+    var rows = new ArrayList<Row>();
+    for (var volume : volumes) {
+      int template = templates.computeIfAbsent(BLANK.filling(volume), _ -> templates.size());
+      rows.add(Row.of(volume, template));
+    }
+    var system = Records.with(all, "volumes", List.of());
+    return new InventoryPage(system, List.copyOf(templates.keySet()), rows);
+  }
+
+  List<Volume> volumes() {
+    var volumes = new ArrayList<Volume>(rows.size());
+    for (var row : rows) {
+      volumes.add(row.filling(templates.get(row.template())));
+    }
+    return volumes;
+  }
+}

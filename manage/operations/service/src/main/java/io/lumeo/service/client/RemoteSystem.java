@@ -1,0 +1,263 @@
+package io.lumeo.service.client;
+
+import static io.lumeo.service.client.ServerClient.SYSTEM;
+import static io.lumeo.service.client.ServerClient.encode;
+
+import io.lumeo.pools.PoolFailures;
+import io.lumeo.pools.PoolInspections;
+import io.lumeo.pools.PoolParts;
+import io.lumeo.service.client.DriverBodies.Details;
+import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
+import io.lumeo.service.client.DriverBodies.UsageRequest;
+import io.lumeo.service.client.DriverBodies.UsageView;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.ChangedExtent;
+import io.lumeo.storage.Delta;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.Inspection;
+import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.Purpose;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.UnfinishedPlan;
+import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeParts;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The pool of a running server as a [StorageSystem]: it is asked over HTTP, and read and written
+/// over NBD. The server plans, makes and records each change. Inspections run here, where the
+/// caller may be root and the server is not.
+///
+/// @param name the caller's name for it; the server may have another
+record RemoteSystem(
+    String name, ServerClient server, Function<StorageSystem, PoolInspections> inspections)
+    implements StorageSystem {
+  private static final String PLANS = SYSTEM + "/plans";
+
+  /// How often a pool that changes between two pages is read again.
+  private static final int LOOKS = 5;
+
+  /// How many uuids one request to count takes.
+  private static final int MOST_COUNTED = 2000;
+
+  /// So many characters fit a request line however they are encoded.
+  private static final int LONGEST_REASON = 600;
+
+  /// Consistent unless others change the pool all the time; then each volume is right by itself.
+  @Override
+  public Inventory inventory() throws StorageFailure {
+    for (int look = 1; ; look++) {
+      var page = page("");
+      var first = page.system();
+      var volumes = new ArrayList<>(page.volumes());
+      while (page.rows().size() == ServerClient.PAGE) {
+        page = page(volumes.getLast().name());
+        volumes.addAll(page.volumes());
+      }
+      var last = page.system();
+      if (sequences(first).equals(sequences(last)) || look == LOOKS) {
+        return new Inventory(
+            name,
+            first.takenAt(),
+            last.pools(),
+            volumes,
+            last.devices(),
+            last.warnings(),
+            last.isStale());
+      }
+    }
+  }
+
+  private InventoryPage page(String after) throws StorageFailure {
+    return server.get(
+        SYSTEM + "/inventory?limit=" + ServerClient.PAGE + "&after=" + encode(after),
+        InventoryPage.class);
+  }
+
+  private static List<Long> sequences(Inventory inventory) {
+    return inventory.pools().stream().map(Pool::sequence).toList();
+  }
+
+  @Override
+  public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
+    var details = new LinkedHashMap<String, @Nullable Object>();
+    if (server.get(SYSTEM + "/inventory/" + encode(uuid), Details.class).fields()
+        instanceof Map<?, ?> fields) {
+      fields.forEach((field, value) -> details.put(field.toString(), value));
+    }
+    return details;
+  }
+
+  @Override
+  public List<UsageSample> usage() throws StorageFailure {
+    var seen = inventory();
+    return Stream.concat(
+            seen.pools().stream()
+                .map(pool ->
+                    new UsageSample(pool.uuid(), pool.data(), pool.metadata(), pool.health())),
+            seen.volumes().stream()
+                .map(
+                    volume -> new UsageSample(volume.uuid(), volume.data(), null, volume.health())))
+        .toList();
+  }
+
+  @Override
+  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
+    var snapshots =
+        inventory().volumes().stream()
+            .filter(volume -> volume.isSnapshot() && volume.pool().equals(pool))
+            .map(Volume::uuid)
+            .collect(Collectors.toSet());
+    return exclusiveBytes(snapshots, Progress.none()).entrySet().stream()
+        .map(count -> new SnapshotSpace(count.getKey(), count.getValue(), count.getValue()))
+        .toList();
+  }
+
+  @Override
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+      throws StorageFailure {
+    var bytes = new HashMap<String, Long>();
+    for (var batch : volumes.stream().gather(Gatherers.windowFixed(MOST_COUNTED)).toList()) {
+      var request = new UsageRequest(batch);
+      var counted =
+          server.work(
+              SYSTEM + "/usage", request, UsageView.class, "count what deleting frees", progress);
+      bytes.putAll(counted.exclusiveBytes());
+    }
+    return bytes;
+  }
+
+  @Override
+  public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
+    return delta(snapshot, base, 0, Integer.MAX_VALUE);
+  }
+
+  @Override
+  public Delta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageFailure {
+    var since = base == null ? "" : "since=" + encode(base) + "&";
+    var path = SYSTEM + "/snapshots/" + encode(snapshot) + "/changes?" + since;
+    var all = new ArrayList<ChangedExtent>();
+    for (long after = begin; ; after = all.getLast().end()) {
+      int wanted = Math.min(ServerClient.PAGE, limit - all.size());
+      var page = server.list(path + "limit=" + wanted + "&after=" + after, ChangedExtent.class);
+      all.addAll(page);
+      if (page.size() < wanted || all.size() >= limit) {
+        return ChangedExtent.delta(all);
+      }
+    }
+  }
+
+  @Override
+  public List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
+    return server
+        .get(
+            SYSTEM + "/inventory/" + encode(snapshot) + "/unmodified",
+            DriverBodies.UnmodifiedExtents.class)
+        .extents();
+  }
+
+  @Override
+  public VolumeParts open(String volume, List<Extent> parts, boolean writable)
+      throws StorageFailure {
+    var found =
+        inventory()
+            .volume(volume)
+            .orElseThrow(() ->
+                new StorageFailure.NotFound(
+                    "there is no volume %s in the pool; look at the inventory"
+                        .formatted(Words.printable(volume))));
+    PoolParts.checkAccess(found.name(), found.tags(), writable);
+    var prefix = OwnTags.isArriving(found.tags()) ? PoolParts.INCOMPLETE_EXPORT_PREFIX : "";
+    try {
+      return new PoolParts(found.name(), server.open(prefix + found.name()), () -> {}, parts);
+    } catch (IOException e) {
+      throw PoolFailures.of("open a volume of " + name, e);
+    }
+  }
+
+  // --- changes
+
+  @Override
+  public Plan plan(Change change) throws StorageFailure {
+    return named(server.ask(PLANS, change, Plan.class));
+  }
+
+  /// The server plans from its last read, so it is quick to ask.
+  @Override
+  public Plan preview(Change change) throws StorageFailure {
+    return plan(change);
+  }
+
+  private Plan named(Plan plan) {
+    return Records.with(plan, "system", name);
+  }
+
+  @Override
+  public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+    return run(plan, "apply" + Purpose.current().map(RemoteSystem::query).orElse(""), progress);
+  }
+
+  private static String query(Purpose purpose) {
+    var reason = purpose.reason();
+    return "?verb=%s&reason=%s"
+        .formatted(
+            encode(purpose.verb()),
+            encode(reason.substring(0, Math.min(reason.length(), LONGEST_REASON))));
+  }
+
+  /// Only the plan's id is sent: the server does what it has planned itself, and nothing else.
+  private Outcome run(Plan plan, String verb, Progress progress) throws StorageFailure {
+    var what = plan.steps().stream().map(Plan.Step::title).collect(Collectors.joining(", "));
+    var path = PLANS + "/" + encode(plan.id()) + "/" + verb;
+    return server.work(path, null, Outcome.class, what, progress);
+  }
+
+  /// What inspections have left is judged and removed here, where it may still be mounted.
+  @Override
+  public List<UnfinishedPlan> unfinished() throws StorageFailure {
+    var begun =
+        server.get(PLANS, UnfinishedPlans.class).unfinished().stream()
+            .filter(half -> !PoolInspections.isLeftover(half))
+            .map(half -> new UnfinishedPlan(named(half.plan()), half.begunAt(), half.stepsDone()));
+    return Stream.concat(begun, inspections.apply(this).leftovers().stream()).toList();
+  }
+
+  @Override
+  public Outcome finish(UnfinishedPlan half, Progress progress) throws StorageFailure {
+    return PoolInspections.isLeftover(half)
+        ? inspections.apply(this).removeLeftover(half)
+        : run(half.plan(), "finish", progress);
+  }
+
+  @Override
+  public Outcome undo(UnfinishedPlan half, Progress progress) throws StorageFailure {
+    return run(half.plan(), "undo", progress);
+  }
+
+  @Override
+  public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
+    return inspections.apply(this).inspect(request, progress);
+  }
+}

@@ -1,0 +1,214 @@
+package io.lumeo.service.client;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.nbd.NbdClient;
+import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.pools.ExportView;
+import io.lumeo.pools.StatusView;
+import io.lumeo.service.client.DriverBodies.LinkView;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The client of the server that serves a pool's folder. It sends requests with the owner's token,
+/// and turns answers into records and failures. Safe for use by several threads.
+///
+/// A silent server gets periodic liveness checks, which it answers at once even when busy. While it
+/// does, work is awaited without limit.
+public final class ServerClient {
+  static final String SYSTEM = "/api/v1/systems/" + DriverBodies.OWN;
+
+  /// How much of a long list is asked for at once.
+  static final int PAGE = 5000;
+
+  private final RunningServer server;
+  private final HttpClient http;
+  private final UserPrincipal owner;
+
+  /// For reads: they may wait for a change, but not forever.
+  private final ReadTimeout looking;
+
+  /// Deleting and trimming, say, may take as long as the disk takes.
+  private final ReadTimeout working;
+
+  /// @param step how long the server may be silent before it is asked whether it lives
+  /// @param limit how long it may be silent, living, when it is only to look
+  /// @param healthLimit how long it may take to say that it lives
+  ServerClient(
+      RunningServer server, Token token, Duration step, Duration limit, Duration healthLimit) {
+    this.server = server;
+    this.owner = token.owner();
+    this.http = new HttpClient(server.rest(), token);
+    this.looking = new ReadTimeout(step, limit, () -> server.requireAlive(healthLimit));
+    this.working = new ReadTimeout(step, null, () -> server.requireAlive(healthLimit));
+  }
+
+  /// The client of a folder's server, if one is [running][RunningServer#find].
+  public static Optional<ServerClient> find(Path directory) throws IOException {
+    var server = RunningServer.find(directory);
+    return server.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new ServerClient(
+                server.get(),
+                Token.read(directory),
+                Duration.ofSeconds(3),
+                Duration.ofMinutes(2),
+                RunningServer.HEALTH_LIMIT));
+  }
+
+  /// Asks the listener for its identity, without sending a token.
+  static HealthView health(InetSocketAddress address, Duration limit) throws IOException {
+    var response =
+        new HttpClient(address, null).send("GET", "/health", null, ReadTimeout.of(limit));
+    return Records.fromTree(response.body(), HealthView.class);
+  }
+
+  /// The URL of a new link that signs the server's owner in to the console.
+  public String signInLink() throws StorageFailure {
+    var path = ask("/api/v1/links", null, LinkView.class).path();
+    return "http://" + SocketAddresses.toText(server.rest()) + path;
+  }
+
+  /// The kernel's status line of the pool.
+  public StatusView status() throws StorageFailure {
+    return get(SYSTEM + "/pools/" + DriverBodies.OWN + "/status", StatusView.class);
+  }
+
+  /// What is served over NBD, and to whom.
+  public List<ExportView> exports() throws StorageFailure {
+    var all = new ArrayList<ExportView>();
+    for (var after = ""; ; after = all.getLast().name()) {
+      var page =
+          list(SYSTEM + "/exports?limit=" + PAGE + "&after=" + encode(after), ExportView.class);
+      all.addAll(page);
+      if (page.size() < PAGE) {
+        return all;
+      }
+    }
+  }
+
+  /// Opens a volume over NBD, as any other client: the server counts it among its users.
+  ///
+  /// @throws StorageException.Denied if the socket that the server names is another user's: the
+  ///   caller may be able to open volumes there that the pool's owner cannot
+  public BlockDevice open(String name) throws IOException {
+    var address =
+        server
+            .nbd()
+            .orElseThrow(() ->
+                new StorageException.Unsupported(
+                    "the server serves no volumes over NBD, so '%s' cannot be read from outside; start it with --socket"
+                        .formatted(name)));
+    var client = NbdClient.connect(address, name);
+    try {
+      var user = client.serverUser().orElse(owner);
+      if (!user.equals(owner)) {
+        throw new StorageException.Denied(
+            "'%s' is not opened: the pool belongs to user %s, but its NBD socket is served by user %s; see who wrote its server.json"
+                .formatted(name, owner.getName(), user.getName()));
+      }
+      return client;
+    } catch (IOException e) {
+      client.close();
+      throw e;
+    }
+  }
+
+  // --- requests
+
+  <T> T get(String path, Class<T> type) throws StorageFailure {
+    return exchange(
+        false, () -> Records.fromTree(body(http.send("GET", path, null, looking)), type));
+  }
+
+  <T> List<T> list(String path, Class<T> type) throws StorageFailure {
+    return exchange(
+        false, () -> Records.listFromTree(body(http.send("GET", path, null, looking)), type));
+  }
+
+  /// Posts what is soon answered.
+  <T> T ask(String path, @Nullable Object body, Class<T> type) throws StorageFailure {
+    return exchange(
+        false, () -> Records.fromTree(body(http.send("POST", path, body, looking)), type));
+  }
+
+  /// Posts what may take long. When `progress` cancels it, the server stops at its next safe point.
+  <T> T work(String path, @Nullable Object body, Class<T> type, String what, Progress progress)
+      throws StorageFailure {
+    if (progress.isCancelled()) {
+      throw new StorageFailure.Cancelled("stopped before it could " + what);
+    }
+    return exchange(
+        true, () -> Records.fromTree(body(http.watch(path, body, what, progress, working)), type));
+  }
+
+  static String encode(String name) {
+    return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
+  private static @Nullable Object body(HttpClient.Response response)
+      throws StorageFailure, InvalidJson {
+    if (response.status() >= 400) {
+      throw Records.fromTree(response.body(), ErrorResponse.class).toFailure();
+    }
+    return response.body();
+  }
+
+  private interface Exchange<T> {
+    T run() throws StorageFailure, IOException;
+  }
+
+  /// Runs a request, and turns what can go wrong on the way into the failure of a system.
+  private static <T> T exchange(boolean isWork, Exchange<T> exchange) throws StorageFailure {
+    try {
+      return exchange.run();
+    } catch (InvalidJson e) {
+      throw senseless(e);
+    } catch (StorageException.Denied e) {
+      throw new StorageFailure.Denied(
+          String.valueOf(e.getMessage())); // it answers, but is not the one
+    } catch (ConnectException e) {
+      throw silent(false, e);
+    } catch (SocketTimeoutException e) {
+      throw silent(isWork, e);
+    } catch (InterruptedIOException e) {
+      throw new StorageFailure.Cancelled(String.valueOf(e.getMessage()));
+    } catch (IOException e) {
+      throw silent(isWork, e);
+    }
+  }
+
+  private static StorageFailure silent(boolean mayHaveWorked, IOException cause) {
+    return new StorageFailure.Unreachable(
+        "the server does not answer (%s); see whether it still runs%s"
+            .formatted(
+                cause.getMessage(),
+                mayHaveWorked ? ", and what it has done before you ask again" : ""),
+        cause);
+  }
+
+  /// The server is at fault, so the advice for clients is left out.
+  private static StorageFailure senseless(InvalidJson cause) {
+    return new StorageFailure.Unreachable(
+        "the server's answer makes no sense (%s); see whether it is a Lumeo of this version"
+            .formatted(cause.problem().detail()),
+        cause);
+  }
+}

@@ -1,0 +1,151 @@
+package io.lumeo.service.client;
+
+import io.lumeo.accounts.Secrets;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.Set;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/// The owner's token for a directory's server: 256 random bits in a file that only the owner can
+/// read.
+public final class Token {
+  /// The header in which a client sends a random challenge.
+  public static final String CHALLENGE = "Lumeo-Challenge";
+
+  /// The header in which the server answers with its [#proof].
+  public static final String PROOF = "Lumeo-Proof";
+
+  private static final String FILE = "token";
+  private static final int MAX_BYTES = 4096;
+  private static final String HMAC = "HmacSHA256";
+
+  private static final Set<PosixFilePermission> OWNER_ONLY =
+      PosixFilePermissions.fromString(TrustedFolder.PRIVATE);
+
+  private final byte[] text;
+  private final UserPrincipal owner;
+
+  private Token(String text, UserPrincipal owner) {
+    this.text = text.getBytes(StandardCharsets.US_ASCII);
+    this.owner = owner;
+  }
+
+  /// Reads the token of a directory for its server, or makes one. A token that others can read is
+  /// refused: it is not known who has read it.
+  ///
+  /// @throws StorageException.Denied if another user could have chosen it
+  public static Token in(Path directory) throws IOException {
+    try (var folder = TrustedFolder.open(directory)) {
+      folder.requireOwn();
+      if (folder.has(FILE) && folder.check(FILE).size() > 0) {
+        refuseUnlessPrivate(directory.resolve(FILE), folder.check(FILE).permissions());
+      } else {
+        folder.write(
+            FILE,
+            (Secrets.next() + "\n").getBytes(StandardCharsets.US_ASCII),
+            TrustedFolder.PRIVATE);
+      }
+      return read(folder, directory);
+    }
+  }
+
+  /// An unusable token, for a server that has no room to write one into `directory`.
+  public static Token unwritten(Path directory) throws IOException {
+    return new Token(Secrets.next(), Files.getOwner(directory));
+  }
+
+  private static void refuseUnlessPrivate(Path file, Set<PosixFilePermission> permissions)
+      throws StorageException {
+    if (!OWNER_ONLY.containsAll(permissions)) {
+      throw new StorageException.InvalidArgument(
+          "%s can be read by others (%s); delete it and start again, a new one is made"
+              .formatted(file, PosixFilePermissions.toString(permissions)));
+    }
+  }
+
+  /// Reads the token of a directory that is being served.
+  ///
+  /// @throws StorageException.Denied if the file is not trusted
+  public static Token read(Path directory) throws IOException {
+    try (var folder = TrustedFolder.open(directory)) {
+      return read(folder, directory);
+    }
+  }
+
+  private static Token read(TrustedFolder folder, Path directory) throws IOException {
+    var text = new String(folder.read(FILE, MAX_BYTES), StandardCharsets.US_ASCII).strip();
+    if (!text.matches("[0-9a-f]{64}")) {
+      throw new StorageException.InvalidArgument(
+          directory.resolve(FILE)
+              + " does not hold a token; stop the server, delete the file and start again");
+    }
+    // Another user could have put any file of root's in its place since it was read.
+    var isForeign = folder.foreignOwner().isPresent();
+    return new Token(text, isForeign ? folder.owner() : folder.check(FILE).owner());
+  }
+
+  /// Proves that a server knows the token without revealing it: an HMAC of the challenge and the
+  /// connection. A relay to the true server uses another connection, and so gets another proof.
+  ///
+  /// @param client the end of the TCP connection that sent the challenge
+  /// @param server its other end
+  public String proof(String challenge, SocketAddress client, SocketAddress server) {
+    var message =
+        String.join(
+            "\n",
+            PROOF,
+            String.valueOf(NetworkNamespace.OWN),
+            endpoint(client),
+            endpoint(server),
+            challenge);
+    try {
+      var mac = Mac.getInstance(HMAC);
+      mac.init(new SecretKeySpec(text, HMAC));
+      return HexFormat.of().formatHex(mac.doFinal(message.getBytes(StandardCharsets.UTF_8)));
+    } catch (GeneralSecurityException e) {
+      throw new AssertionError("every Java runtime has " + HMAC, e);
+    }
+  }
+
+  /// Without host names and scopes, which the two ends may write differently.
+  private static String endpoint(SocketAddress address) {
+    var internet = (InetSocketAddress) address;
+    return HexFormat.of().formatHex(internet.getAddress().getAddress()) + ":" + internet.getPort();
+  }
+
+  /// As whom its server runs: the owner of another user's folder, else that of the file.
+  public UserPrincipal owner() {
+    return owner;
+  }
+
+  /// What a client sends in `Authorization`.
+  public String authorization() {
+    return "Bearer " + new String(text, StandardCharsets.US_ASCII);
+  }
+
+  /// Takes the same time whether little or much of it is right.
+  public boolean isShownBy(String authorization) {
+    return MessageDigest.isEqual(
+        authorization().getBytes(StandardCharsets.US_ASCII),
+        authorization.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /// Never the secret: tokens end up in logs.
+  @Override
+  public String toString() {
+    return "Token(…)";
+  }
+}

@@ -1,0 +1,6 @@
+/// The client side: finds the server of a pool's folder, and makes its pool a `StorageSystem` for
+/// other processes.
+@NullMarked
+package io.lumeo.service.client;
+
+import org.jspecify.annotations.NullMarked;

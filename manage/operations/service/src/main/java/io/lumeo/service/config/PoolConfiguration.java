@@ -1,0 +1,354 @@
+package io.lumeo.service.config;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationFolder;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.format.YamlWriter;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.local.ProcessEnvironment;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The configuration and the state in a pool's folder, which Lumeo uses without being told to.
+///
+/// A configuration names programs to run and files to write, so only the caller's own or root's is
+/// obeyed.
+public final class PoolConfiguration {
+  /// The main file.
+  public static final String FILE = "lumeo.yaml";
+
+  /// The folder of further files.
+  public static final String MORE = "conf.d";
+
+  /// The folder of the state and the audit record.
+  public static final String STATE = "state";
+
+  private PoolConfiguration() {}
+
+  /// The configuration that has a pool among its hosts, as [#find] chooses it.
+  public static Optional<Configuration> read(
+      Path folder, @Nullable Path named, ProcessEnvironment environment) throws IOException {
+    var file = find(folder, named, environment);
+    return file.isPresent() ? Optional.of(file.get().read()) : Optional.empty();
+  }
+
+  /// The configuration in [a cluster's folder][PoolDirectories#holdsCluster], whose first host is
+  /// the cluster.
+  ///
+  /// @throws StorageException.Denied if another user could have written it
+  public static Configuration readOfCluster(Path folder) throws IOException {
+    try (var trusted = TrustedFolder.open(folder)) {
+      requireOwn(trusted);
+    }
+    var file = folder.toAbsolutePath().normalize().resolve(FILE);
+    var configuration = new ConfigurationFile(file).read();
+    if (configuration.hosts().isEmpty()) {
+      throw new StorageException.InvalidArgument(
+          "%s names no system; make the cluster the first of its hosts".formatted(file));
+    }
+    return configuration;
+  }
+
+  /// The same without the pool's own file, for a folder of another user.
+  public static Optional<Configuration> readCallers(
+      Path folder, @Nullable Path named, ProcessEnvironment environment) throws IOException {
+    var file = ConfigurationFile.of(named, environment);
+    return covers(file, folder) ? Optional.of(file.read()) : Optional.empty();
+  }
+
+  /// The file that has a pool among its hosts: the one that was named, else the pool's own, else
+  /// the usual one. The pool's own is also chosen when it has mistakes, so that they are reported.
+  ///
+  /// @throws StorageException.Denied if another user could have written the pool's own
+  /// @throws StorageException.InvalidArgument if the pool's own is about another pool
+  static Optional<ConfigurationFile> find(
+      Path folder, @Nullable Path named, ProcessEnvironment environment) throws IOException {
+    var pool = folder.toAbsolutePath().normalize();
+    if (!Files.isDirectory(pool)) {
+      throw Files.exists(pool)
+          ? new StorageException.InvalidArgument(folder + " is not a folder; name that of a pool")
+          : noPool(folder);
+    }
+    if (PoolDirectories.holdsCluster(pool)) {
+      return ownFile(pool);
+    }
+    if (named != null && covers(ConfigurationFile.of(named, environment), pool)) {
+      return Optional.of(new ConfigurationFile(named));
+    }
+    var own = ownFile(pool);
+    var others =
+        own.isEmpty() || isWrittenFor(pool) ? Optional.<Configuration>empty() : own.get().ifValid();
+    if (own.isPresent() && (others.isEmpty() || hostOf(others.get(), pool).isPresent())) {
+      return own;
+    }
+    var usual = ConfigurationFile.of(null, environment);
+    if (covers(usual, pool)) {
+      return Optional.of(usual);
+    }
+    if (others.isPresent() && !pools(others.get()).isEmpty()) {
+      throw new StorageException.InvalidArgument(
+          "%s does not name its folder among its hosts, as if it were a copy; write the folder and places of its own there"
+              .formatted(pool.resolve(FILE)));
+    }
+    return Optional.empty();
+  }
+
+  /// The configuration of a pool that no file names. Nothing is written but the state folder.
+  static ConfigurationFile initial(Path pool) throws IOException {
+    if (!PoolDirectories.holdsPool(pool)) {
+      throw noPool(pool);
+    }
+    try (var folder = TrustedFolder.open(pool)) {
+      requireOwn(folder);
+      folder.makeFolder(STATE, "rwx------");
+      return new ConfigurationFile(pool.resolve(FILE), !folder.has(FILE));
+    }
+  }
+
+  /// Creates the state folder and configuration in a pool's folder if they are missing. The file is
+  /// written atomically.
+  ///
+  /// @param pool absolute
+  /// @throws StorageException.Denied if another user could have written them
+  public static void prepare(Path pool) throws IOException {
+    try (var folder = TrustedFolder.open(pool)) {
+      folder.makeFolder(STATE, "rwx------");
+      if (folder.isShared()) {
+        folder.makeFolder(MORE, "rwxr-xr-x"); // or another user could, later
+      }
+      requireOwn(folder);
+      if (!folder.has(FILE) || folder.check(FILE).size() == 0) {
+        folder.write(
+            FILE, initialText(pool).getBytes(StandardCharsets.UTF_8), TrustedFolder.READABLE);
+      }
+    }
+  }
+
+  private static StorageException noPool(Path folder) {
+    return new StorageException.NotFound(
+        "there is no pool in %s".formatted(folder),
+        RemedyAction.SERVE_POOL
+            .of(folder)
+            .withInstruction("make one with '{command}', or name its folder with --dir"));
+  }
+
+  private static boolean covers(ConfigurationFile file, Path pool) throws IOException {
+    return Files.isReadable(file.path()) && hostOf(file.read(), pool).isPresent();
+  }
+
+  private static Optional<ConfigurationFile> ownFile(Path pool) throws IOException {
+    try (var folder = TrustedFolder.open(pool)) {
+      if (!folder.has(FILE)) {
+        return Optional.empty();
+      }
+      requireOwn(folder);
+    }
+    if (!PoolDirectories.holdsCluster(pool)) {
+      followIfMoved(pool);
+    }
+    return Optional.of(new ConfigurationFile(pool.resolve(FILE)));
+  }
+
+  /// Makes the configuration of a folder that was moved or copied with its state name the new
+  /// place. Otherwise a command on the copy would read and change the original.
+  ///
+  /// @param pool absolute, with a configuration
+  static void followIfMoved(Path pool) throws IOException {
+    if (isWrittenFor(pool)) {
+      return;
+    }
+    var read = new ConfigurationFile(pool.resolve(FILE)).ifValid();
+    if (read.isPresent()
+        && hostOf(read.get(), pool).isEmpty()
+        && pools(read.get()).stream().anyMatch(read.get().state()::startsWith)) {
+      try (var folder = TrustedFolder.open(pool)) {
+        follow(folder, pool, read.get());
+      }
+    }
+  }
+
+  /// Whether the file names its folder as [#initialText] does. That saves parsing it twice.
+  private static boolean isWrittenFor(Path pool) throws IOException {
+    var text = new ConfigurationFolder(pool.resolve(FILE)).read().getFirst().text();
+    return text.contains("\n    folder: %s\n".formatted(quoted(pool)));
+  }
+
+  /// Whether the pool's own configuration could have other hosts, told without a YAML parser: each
+  /// host has a `kind`.
+  public static boolean mayNameOthers(Path folder) throws IOException {
+    var own = ownFile(folder.toAbsolutePath().normalize());
+    return own.isPresent()
+        && own.get().folder().read().stream()
+                .mapToLong(source -> source.text().split("\\bkind\\b", -1).length - 1)
+                .sum()
+            > 1;
+  }
+
+  /// The host of a configuration that is this pool, by whatever path: one may lead through a link.
+  public static Optional<HostSettings> hostOf(Configuration configuration, Path pool)
+      throws IOException {
+    if (PoolDirectories.holdsCluster(pool)) {
+      var cluster = readOfCluster(pool).hosts().getFirst().location();
+      return configuration.hosts().stream()
+          .filter(host -> isSame(host.location(), cluster))
+          .findFirst();
+    }
+    for (var host : configuration.hosts()) {
+      var named = host.location().directory();
+      if (named.isPresent() && Files.exists(named.get()) && Files.isSameFile(named.get(), pool)) {
+        return Optional.of(host);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static boolean isSame(HostSettings.Location one, HostSettings.Location other) {
+    return one.identity().equals(other.identity());
+  }
+
+  /// The same for a host that must be there.
+  public static HostSettings requireHost(Configuration configuration, Path pool)
+      throws IOException {
+    return hostOf(configuration, pool)
+        .orElseThrow(() ->
+            new StorageException.NotFound(
+                "the configuration has no host with the folder %s; leave out --config to use the pool's own"
+                    .formatted(pool)));
+  }
+
+  /// The state folder of a pool without a configuration, made if need be; empty if the caller
+  /// cannot write the pool's folder, or another user could replace the state.
+  public static Optional<Path> ownState(Path pool) throws IOException {
+    try (var folder = TrustedFolder.open(pool)) {
+      if (folder.foreignOwner().isPresent()
+          || !Files.isWritable(pool)
+          || !PoolDirectories.holdsPool(pool)) {
+        return Optional.empty();
+      }
+      requireOwn(folder);
+      folder.makeFolder(STATE, "rwx------");
+      return Optional.of(pool.resolve(STATE));
+    }
+  }
+
+  /// Returns if what there is of them can be opened by its path.
+  ///
+  /// @throws StorageException.Denied if one is a link, or another user made it or can replace it
+  public static void requireOwn(TrustedFolder folder) throws IOException {
+    folder.requireOwn();
+    for (var name : List.of(FILE, MORE, STATE)) {
+      if (folder.has(name)) {
+        folder.requireOwn(name);
+      }
+    }
+  }
+
+  /// The folders of the pools that a configuration looks after.
+  public static List<Path> pools(Configuration configuration) {
+    return configuration.hosts().stream()
+        .flatMap(host -> host.location().directory().stream())
+        .toList();
+  }
+
+  /// Rewrites the paths in the main file if its folder was moved or copied: the state, with the
+  /// accounts and the record, has come along.
+  ///
+  /// @param path of `folder`, absolute
+  /// @param configuration as it is read from there
+  /// @return whether the file was rewritten
+  /// @throws StorageException.InvalidArgument if a copy would share a witness of its record with
+  ///   the original, which would break the record of both
+  public static boolean follow(TrustedFolder folder, Path path, Configuration configuration)
+      throws IOException {
+    var pools = pools(configuration);
+    if (pools.size() != 1 || pools.contains(path)) {
+      return false;
+    }
+    var before = pools.getFirst();
+    boolean isCopy = Files.exists(before.resolve(FILE)) && !Files.isSameFile(before, path);
+    if (isCopy && recordsOutside(before, configuration)) {
+      throw new StorageException.InvalidArgument(
+          "%s is a copy of %s and would share its state, record or anchor; write the copy's own folder and places into %s"
+              .formatted(path, before, path.resolve(FILE)));
+    }
+    // What only begins or ends like the old name is something else.
+    var text =
+        Pattern.compile("(?<=^|[\\s'\"\\[,])" + Pattern.quote(escaped(before)) + "(?=[/'\"\\s]|$)")
+            .matcher(Files.readString(path.resolve(FILE)))
+            .replaceAll(Matcher.quoteReplacement(escaped(path)));
+    var permissions = PosixFilePermissions.toString(folder.check(FILE).permissions());
+    folder.write(FILE, text.getBytes(StandardCharsets.UTF_8), permissions);
+    return true;
+  }
+
+  private static boolean recordsOutside(Path folder, Configuration configuration) {
+    var audit = configuration.audit();
+    return configuration.database().isPresent()
+        || Stream.concat(Stream.of(configuration.state(), audit.file()), audit.anchor().stream())
+            .anyMatch(place -> !place.startsWith(folder));
+  }
+
+  /// A path as it stands between single quotes in YAML.
+  private static String escaped(Path path) {
+    var quoted = YamlWriter.quoted(path.toString());
+    return quoted.substring(1, quoted.length() - 1);
+  }
+
+  /// The configuration of a folder until its owner changes it.
+  ///
+  /// @param folder absolute
+  static String initialText(Path folder) {
+    var file = folder.resolve(FILE).toString();
+    return """
+    # What looks after this pool while '%6$s' serves it: it measures, looks ahead, tells what is
+    # wrong, and does what the policies below want. This file was written once and is yours.
+    #
+    #   %1$s     says whether it is right
+    #   %5$s     puts it in force
+    state: %2$s
+    audit:
+      file: %3$s
+
+    hosts:
+      - name: local
+        kind: pool
+        folder: %4$s
+
+    # Snapshots by themselves: take away the # to have one each hour, kept for a day, and one a day for
+    # a week.
+    #policies:
+    #  - id: hourly
+    #    volumes: [{name: "*"}]
+    #    schedule: "@hourly"
+    #    retention: {hourly: 24, daily: 7, weekly: 0, monthly: 0}
+
+    # The server has the metrics at /metrics; a port of their own is not needed.
+    metrics:
+      port: 0
+    """
+        .formatted(
+            RemedyAction.CHECK_CONFIG.of(file).command(),
+            quoted(folder.resolve("state")),
+            quoted(folder.resolve("state/audit.jsonl")),
+            quoted(folder),
+            RemedyAction.APPLY_CONFIG.of().withOptions(List.of("--config", file)).command(),
+            RemedyAction.SERVE_POOL.of().command());
+  }
+
+  /// A folder may be called anything.
+  private static String quoted(Path path) {
+    return "'" + escaped(path) + "'";
+  }
+}

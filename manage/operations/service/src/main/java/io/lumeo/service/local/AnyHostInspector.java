@@ -1,0 +1,29 @@
+package io.lumeo.service.local;
+
+import io.lumeo.storage.Inspection;
+import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.VolumeInspector;
+import org.jspecify.annotations.Nullable;
+
+/// Looks into volumes on this host, or on the one that a driver names.
+record AnyHostInspector(VolumeInspector here, Connections connections) implements VolumeInspector {
+  @Override
+  public Inspection inspect(
+      String inspection, String address, InspectionRequest request, Progress progress)
+      throws StorageFailure {
+    return here.inspect(inspection, address, request, progress);
+  }
+
+  @Override
+  public VolumeInspector on(@Nullable String destination, boolean sudo) throws StorageFailure {
+    return ServedVolumes.seenBy(
+        destination == null ? connections.local(sudo) : connections.ssh(destination, sudo), false);
+  }
+
+  @Override
+  public void removeLeftover(String inspection) throws StorageFailure {
+    here.removeLeftover(inspection);
+  }
+}

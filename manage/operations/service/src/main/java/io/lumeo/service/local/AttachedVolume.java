@@ -1,0 +1,148 @@
+package io.lumeo.service.local;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.LoopDevices;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Cancelled;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/// An NBD volume attached as a block device of a host, until closed.
+///
+/// `nbdfuse` exposes it as a file and `losetup` makes that a device. This needs no contended device
+/// such as `/dev/nbd0`, and one folder's name finds all of it again.
+final class AttachedVolume implements AutoCloseable {
+  private static final Duration LONGEST = Duration.ofDays(1);
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final long POLL_MILLIS = 50;
+
+  private final HostCommands host;
+  private final Path folder;
+  private final FutureTask<CommandResult> shown;
+  private final Thread thread;
+  private String device = "";
+
+  private AttachedVolume(HostCommands host, Path folder, String address) {
+    this.host = host;
+    this.folder = folder;
+    var show = Command.of("nbdfuse", disk(folder), address).within(LONGEST);
+    this.shown = new FutureTask<>(() -> host.run(show));
+    this.thread = Thread.ofVirtual().name("nbdfuse").unstarted(shown);
+  }
+
+  /// Attaches it.
+  ///
+  /// @param folder of its own; made here, and removed by [#close]
+  /// @param address where it is served, as NBD clients write it
+  /// @param sectorBytes the sector size of the device; null for 512
+  static AttachedVolume attach(
+      HostCommands host, Path folder, String address, @Nullable Integer sectorBytes)
+      throws StorageFailure {
+    host.expectSuccess(Command.of("mkdir", "-p", "-m", "700", folder.toString()));
+    var volume = new AttachedVolume(host, folder, address);
+    try {
+      volume.thread.start();
+      volume.device = volume.awaitDevice(sectorBytes);
+      return volume;
+    } catch (StorageFailure e) {
+      volume.close();
+      throw e;
+    }
+  }
+
+  /// The file is called as its folder, since a loop device keeps no more of its path than that once
+  /// `nbdfuse` has ended.
+  private static String disk(Path folder) {
+    return folder.resolve(folder.getFileName()).toString();
+  }
+
+  String device() {
+    return device;
+  }
+
+  /// There is a device as soon as there is the file.
+  private String awaitDevice(@Nullable Integer sectorBytes) throws StorageFailure {
+    var attach = LoopDevices.attach(disk(folder), sectorBytes);
+    long end = System.nanoTime() + PATIENCE.toNanos();
+    while (true) {
+      var result = host.run(attach);
+      if (result.succeeded()) {
+        return result.stdout().strip();
+      }
+      if (isOver(POLL_MILLIS)) {
+        throw new CommandFailed(
+            "nbdfuse on %s shows no volume: %s"
+                .formatted(host.host(), shown.resultNow().complaint()));
+      }
+      if (System.nanoTime() > end) {
+        throw host.failed(attach, result);
+      }
+    }
+  }
+
+  /// Waits for a while for `nbdfuse` to end.
+  private boolean isOver(long millis) throws StorageFailure {
+    try {
+      shown.get(millis, TimeUnit.MILLISECONDS);
+      return true;
+    } catch (TimeoutException goesOn) {
+      return false;
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof StorageFailure failure) {
+        throw failure;
+      }
+      throw new IllegalStateException("nbdfuse could not be run", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new Cancelled("interrupted while a volume was attached or detached");
+    }
+  }
+
+  /// Detaches it. `nbdfuse` ends when the kernel has let go of its file; if that takes too long, it
+  /// is ended.
+  @Override
+  public void close() throws StorageFailure {
+    boolean interrupted = Thread.interrupted();
+    try {
+      removeLeftover(host, folder);
+      if (!isOver(PATIENCE.toMillis())) {
+        thread.interrupt();
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /// Takes down what there is of one, also what a process that was killed has left.
+  static void removeLeftover(HostCommands host, Path folder) throws StorageFailure {
+    for (var device : devicesOf(host, folder)) {
+      host.run(Command.of("losetup", "--detach", device));
+    }
+    host.run(Command.of("umount", "--lazy", folder.toString()));
+    host.run(Command.of("rmdir", folder.toString()));
+  }
+
+  /// By the file's name: `losetup --associated` asks the file, and finds nothing once `nbdfuse` is
+  /// dead.
+  private static List<String> devicesOf(HostCommands host, Path folder) throws StorageFailure {
+    var end = "/" + folder.getFileName();
+    return host.run(Command.of("losetup", "--noheadings", "--list", "--output", "NAME,BACK-FILE"))
+        .stdout()
+        .lines()
+        .map(String::strip)
+        .filter(line -> line.endsWith(end) || line.endsWith(end + " (deleted)"))
+        .map(line -> line.split(" ", 2)[0])
+        .toList();
+  }
+}

@@ -1,0 +1,138 @@
+package io.lumeo.service.local;
+
+import io.lumeo.agent.Agent;
+import io.lumeo.agent.Author;
+import io.lumeo.agent.TimeSource;
+import io.lumeo.commands.SshCommands;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.Secrets;
+import io.lumeo.state.Database;
+import io.lumeo.state.StateException;
+import io.lumeo.state.StateLocation;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+
+/// The process's environment variables, clock, randomness and connections.
+///
+/// @param environment the value of a variable, if it is set
+/// @param usualConfiguration where the configuration is when nobody says
+/// @param usualState where the state is when nobody says
+public record ProcessEnvironment(
+    Function<String, Optional<String>> environment,
+    Path usualConfiguration,
+    Path usualState,
+    Connections connections,
+    TimeSource time,
+    RandomGenerator random) {
+
+  private static final String WORKING_FOLDER = "PWD";
+
+  /// Those of this process, on a host that keeps to the filesystem hierarchy standard.
+  public static ProcessEnvironment real() {
+    Function<String, Optional<String>> environment =
+        name ->
+            name.equals(WORKING_FOLDER) // only shells keep that variable true
+                ? Optional.of(Path.of("").toAbsolutePath().toString())
+                : Variables.real().get(name);
+    return new ProcessEnvironment(
+        environment,
+        Configuration.USUAL_FILE,
+        Path.of("/var/lib/lumeo"),
+        Connections.real(SshCommands.usualFolder(environment)),
+        TimeSource.system(),
+        RandomGenerator.getDefault());
+  }
+
+  /// For the parts that know no more of the environment than that.
+  public Variables variables() {
+    return environment::apply;
+  }
+
+  /// The pool of a command that names none: `LUMEO_DIR`, else the one in the working folder.
+  public Optional<Path> poolFolder() {
+    return environment
+        .apply("LUMEO_DIR")
+        .map(Path::of)
+        .or(() -> environment.apply(WORKING_FOLDER).map(Path::of).flatMap(PoolDirectories::poolIn));
+  }
+
+  /// Why [#poolFolder] is [not used][PoolDirectories#whyUntrusted]; empty if it may be.
+  public Optional<String> whyPoolFolderIsUntrusted() throws IOException {
+    var folder = poolFolder();
+    if (folder.isEmpty() || environment.apply("LUMEO_DIR").isPresent()) {
+      return Optional.empty();
+    }
+    return PoolDirectories.whyUntrusted(folder.get(), environment.apply("SUDO_UID"));
+  }
+
+  /// The secrets that a configuration names by variables.
+  public Secrets secrets() {
+    return new Secrets(environment);
+  }
+
+  /// Where the state database of a configuration is.
+  public StateLocation statePlace(Configuration configuration) {
+    return configuration.statePlace(secrets());
+  }
+
+  /// The pid of the agent that owns the state of a configuration, if one runs.
+  public OptionalLong agentOf(Configuration configuration) throws IOException {
+    return Database.writerOf(statePlace(configuration));
+  }
+
+  /// A query of the state database.
+  @FunctionalInterface
+  public interface Query<T> {
+    T in(Database database) throws IOException;
+  }
+
+  /// The result of a query; empty if [the component has no state][#stateOf].
+  public <T> Optional<T> query(Configuration configuration, String component, Query<T> query)
+      throws IOException {
+    try (var database = stateOf(configuration, component).orElse(null)) {
+      return database == null ? Optional.empty() : Optional.of(query.in(database));
+    }
+  }
+
+  /// The state beside the agent, if the component's part of it exists.
+  ///
+  /// @param component as the state calls it: `runs`
+  public Optional<Database> stateOf(Configuration configuration, String component)
+      throws StateException {
+    try {
+      Agent.reserveOf(configuration).release(); // SQLite needs room even to read
+    } catch (IOException e) {
+      throw new StateException(
+          "the disk is full and its reserve cannot be used: " + e.getMessage(), e);
+    }
+    var database = Database.openIfThere(statePlace(configuration));
+    if (database.isEmpty() || database.get().knows(component)) {
+      return database;
+    }
+    database.get().close();
+    return Optional.empty();
+  }
+
+  /// The caller, as the audit record names it: `uid:0`.
+  public String actor() throws IOException {
+    return "uid:" + Files.getAttribute(Path.of("/proc/self"), "unix:uid");
+  }
+
+  /// Who gives the command, by name.
+  public String author() {
+    return environment
+        .apply("SUDO_USER")
+        .or(() -> Optional.ofNullable(System.getProperty("user.name")))
+        .orElse("unknown");
+  }
+
+  /// The caller as the author of a change.
+  public Author byHand() throws IOException {
+    return Author.byHand(actor(), author(), "local");
+  }
+}

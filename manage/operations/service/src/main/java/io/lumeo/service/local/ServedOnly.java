@@ -1,0 +1,45 @@
+package io.lumeo.service.local;
+
+import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.UnfinishedPlan;
+import java.nio.file.Path;
+
+/// A decorator for another user's pool that refuses changes once its server has stopped. The caller
+/// must not write the owner's audit record, so nobody would record them.
+public final class ServedOnly extends ForwardingSystem {
+  private final Path folder;
+
+  public ServedOnly(StorageSystem system, Path folder) {
+    super(system);
+    this.folder = folder;
+  }
+
+  @Override
+  public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+    return served().apply(plan, progress);
+  }
+
+  @Override
+  public Outcome finish(UnfinishedPlan half, Progress progress) throws StorageFailure {
+    return served().finish(half, progress);
+  }
+
+  @Override
+  public Outcome undo(UnfinishedPlan half, Progress progress) throws StorageFailure {
+    return served().undo(half, progress);
+  }
+
+  private StorageSystem served() throws StorageFailure {
+    if (!system.recordsChanges()) {
+      throw new StorageFailure.Denied(
+          "%s belongs to another user and its server has stopped, so nothing would record the change; run this as that user"
+              .formatted(folder));
+    }
+    return system;
+  }
+}

@@ -1,0 +1,50 @@
+package io.lumeo.service.local;
+
+import io.lumeo.commands.Commands;
+import io.lumeo.lvm.DeviceInspection;
+import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.storage.Inspection;
+import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.VolumeInspector;
+import java.nio.file.Path;
+
+/// Attaches NBD volumes as block devices of this host to inspect them.
+///
+/// @param folder of inspections: each has a folder for its mounts there, and one for its device
+public record ServedVolumes(HostCommands host, Path folder) implements VolumeInspector {
+
+  /// Volumes as the commands of this host reach them.
+  ///
+  /// @param throughHelper whether the helper runs them, which mounts in a folder of its own
+  public static ServedVolumes seenBy(Commands commands, boolean throughHelper) {
+    var rules = throughHelper ? DriverRules.throughHelper() : DriverRules.defaults();
+    return new ServedVolumes(new HostCommands(commands), rules.runtimeFolder());
+  }
+
+  @Override
+  public Inspection inspect(
+      String inspection, String address, InspectionRequest request, Progress progress)
+      throws StorageFailure {
+    try (var volume =
+        AttachedVolume.attach(host, deviceFolder(inspection), address, request.sectorBytes())) {
+      return look(inspection).inspect(volume.device(), true, request, progress);
+    }
+  }
+
+  @Override
+  public void removeLeftover(String inspection) throws StorageFailure {
+    look(inspection).removeLeftover();
+    AttachedVolume.removeLeftover(host, deviceFolder(inspection));
+  }
+
+  private DeviceInspection look(String inspection) {
+    return new DeviceInspection(host, folder.resolve(inspection));
+  }
+
+  private Path deviceFolder(String inspection) {
+    return folder.resolve(inspection + "-volume");
+  }
+}

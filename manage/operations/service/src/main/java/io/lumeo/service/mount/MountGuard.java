@@ -1,0 +1,79 @@
+package io.lumeo.service.mount;
+
+import io.lumeo.agent.AdmissionCheck;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/// Refuses to delete, shrink, roll back or rename what `volume mount` has mounted. The pool knows
+/// only its clients, and after the death of its server not even those; and a mount is found again
+/// by the volume's name.
+///
+/// @param directory of the pool
+/// @param next judges what this lets through
+public record MountGuard(Path directory, AdmissionCheck next) implements AdmissionCheck {
+  /// This guard alone.
+  public MountGuard(Path directory) {
+    this(directory, (_, _) -> new Open());
+  }
+
+  /// The rules `next`, behind this guard if the system has a `directory`.
+  public static AdmissionCheck of(Optional<Path> directory, AdmissionCheck next) {
+    return directory.<AdmissionCheck>map(pool -> new MountGuard(pool, next)).orElse(next);
+  }
+
+  @Override
+  public Verdict judge(StorageSystem system, Change change) throws StorageFailure {
+    List<String> uuids =
+        switch (change) {
+          case Change.Trash c -> List.of(c.volume());
+          case Change.Delete c -> List.of(c.volume());
+          case Change.ShrinkVolume c -> List.of(c.volume());
+          case Change.RollBack c ->
+              c.keepSnapshot() ? List.of(c.volume()) : List.of(c.volume(), c.snapshot());
+          case Change.Rename c -> List.of(c.volume());
+          default -> List.of();
+        };
+    if (!uuids.isEmpty() && MountRecords.mayExist(directory)) {
+      for (var volume : system.outline().volumes()) {
+        if (uuids.contains(volume.uuid())) {
+          requireUnmounted(volume.name());
+        }
+      }
+    }
+    if (change instanceof Change.SendPoolMessage message && MountRecords.mayExist(directory)) {
+      for (var volume : system.outline().volumes()) {
+        // A message names the device by its number, which only the details have.
+        if (mountPoint(volume.name()).isPresent()
+            && system.details(volume.uuid()).get("id") instanceof Number id
+            && message.deletes(id.longValue())) {
+          requireUnmounted(volume.name());
+        }
+      }
+    }
+    return next.judge(system, change);
+  }
+
+  private void requireUnmounted(String name) throws StorageFailure {
+    var mountPoint = mountPoint(name);
+    if (mountPoint.isPresent()) {
+      throw new StorageFailure.Busy(
+          "'%s' is mounted at %s".formatted(name, mountPoint.get()),
+          Mounts.unmountRemedy(name, directory)
+              .withInstruction("unmount it first with '{command}'"));
+    }
+  }
+
+  private Optional<String> mountPoint(String name) throws StorageFailure {
+    try {
+      return new Mounts(directory, new Tools()).mountPoint(name);
+    } catch (IOException e) {
+      throw new StorageFailure.Denied(
+          "it is not known whether '%s' is mounted: %s".formatted(name, e.getMessage()));
+    }
+  }
+}

@@ -1,0 +1,448 @@
+package io.lumeo.service.mount;
+
+import static java.util.Objects.requireNonNull;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.client.RunningServer;
+import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.RetryWindow;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/// Mounts and unmounts the file systems of served volumes.
+///
+/// The way from a volume to a directory: where the kernel has nbd devices, `nbd-client` connects
+/// one to the server's socket; elsewhere `nbdfuse` shows the volume as a file, and `losetup` makes
+/// a block device of it. A cluster's volume is shown by `qemu-storage-daemon`, the one client that
+/// connects again and resends when a gateway dies. Then `mount`.
+public final class Mounts {
+  private static final int WAIT_SECONDS = 60;
+  private static final Duration POLL = Duration.ofMillis(20);
+  private static final String MOUNT = "mount";
+  private static final String UTIL_LINUX = "util-linux";
+  private static final String NBD_CLIENT = "nbd-client";
+
+  private final Path directory;
+  private final Optional<GatewayFolder> gateway;
+  private final MountRecords records;
+  private final NbdDevices nbdDevices = new NbdDevices(Path.of("/"));
+  private final Tools tools;
+
+  /// The mounts of what the server of `directory` serves.
+  public Mounts(Path directory, Tools tools) throws IOException {
+    this.directory = directory;
+    this.gateway = GatewayFolder.at(directory);
+    this.records = MountRecords.of(directory);
+    this.tools = tools;
+  }
+
+  /// What to mount, where, and what to make when it is new.
+  ///
+  /// @param written whether the volume holds anything, recognized or not, or shows what a file does
+  /// @param suid whether set-user-ID bits and file capabilities take effect
+  /// @param dev whether device files can be opened
+  public record Request(
+      String name,
+      Path mountPoint,
+      @Nullable FileSystemType fileSystem,
+      boolean readOnly,
+      boolean written,
+      boolean suid,
+      boolean dev) {}
+
+  /// Mounts the volume. A failure leaves nothing behind but the mount point.
+  public Mount mount(Request request) throws IOException {
+    var socket = check(request);
+    requireRoot();
+    clearLeftovers(request.name());
+    Files.createDirectories(request.mountPoint());
+    var mount =
+        Mount.planned(
+            request.name(),
+            request.mountPoint().toRealPath().toString(),
+            request.readOnly(),
+            records.bootId());
+    try {
+      mount = attach(socket, mount);
+      var type = fileSystem(request, device(mount));
+      tools.require(MOUNT, mountCommand(request, mount, type));
+      return mount;
+    } catch (IOException e) {
+      undoAfter(e, request.name());
+      throw e;
+    }
+  }
+
+  /// Sees whether there is a server and a place to mount at, and what is there already.
+  ///
+  /// @return the NBD socket
+  public String check(Request request) throws IOException {
+    var socket = gateway.isPresent() ? gateway.get().socket().toString() : serverSocket();
+    if (Files.exists(request.mountPoint(), LinkOption.NOFOLLOW_LINKS)
+        && !Files.isDirectory(request.mountPoint())) {
+      throw new StorageException.InvalidArgument(
+          "%s is not a directory; name another mount point".formatted(request.mountPoint()));
+    }
+    var mountedAt = mountPoint(request.name());
+    if (mountedAt.isPresent()) {
+      throw new StorageException.AlreadyExists(
+          "'%s' is mounted at %s".formatted(request.name(), mountedAt.get()),
+          unmountRemedy(request.name(), directory)
+              .withInstruction("unmount it first with '{command}'"));
+    }
+    return socket;
+  }
+
+  private static void requireRoot() throws StorageException {
+    if (!TrustedFolder.callerIsRoot()) {
+      throw new StorageException.Denied(
+          "mounting and unmounting require root; run the command again with sudo");
+    }
+  }
+
+  private String serverSocket() throws IOException {
+    var server =
+        RunningServer.find(directory)
+            .orElseThrow(() ->
+                new StorageException.Failed(
+                    "no server runs for %s".formatted(directory),
+                    RemedyAction.SERVE_POOL
+                        .of(directory)
+                        .withInstruction("start one with '{command}'")));
+    if (server.nbdSocket() == null) {
+      throw new StorageException.Unsupported(
+          "the server of %s has no Unix socket; start it with --nbd unix".formatted(directory));
+    }
+    return server.nbdSocket();
+  }
+
+  /// The owner of the pool's folder, if that is neither the caller nor root.
+  public Optional<String> foreignOwner() throws IOException {
+    try (var folder = TrustedFolder.open(directory)) {
+      return folder.foreignOwner();
+    }
+  }
+
+  /// Where the volume is mounted by us now.
+  Optional<String> mountPoint(String name) throws IOException {
+    var found = records.read(name);
+    return found.isPresent() && isMounted(found.get())
+        ? found.map(Mount::mountPoint)
+        : Optional.empty();
+  }
+
+  /// Leftovers of an interrupted mount would block the next.
+  private void clearLeftovers(String name) throws IOException {
+    var left = records.read(name);
+    if (left.isPresent()) {
+      undo(left.get());
+    }
+  }
+
+  private void undoAfter(IOException failure, String name) {
+    try {
+      clearLeftovers(name);
+    } catch (IOException e) {
+      failure.addSuppressed(e);
+    }
+  }
+
+  /// Makes a block device of the volume.
+  private Mount attach(String socket, Mount mount) throws IOException {
+    return nbdDevices.exist() && gateway.isEmpty()
+        ? attachNbd(socket, mount)
+        : attachLoop(socket, mount);
+  }
+
+  private Mount attachNbd(String socket, Mount mount) throws IOException {
+    var device = nbdDevices.free();
+    var attached = records.write(mount.withDevice(device));
+    var command =
+        new ArrayList<>(
+            List.of("nbd-client", "-unix", socket, "-N", mount.volume(), device, "-persist"));
+    if (mount.readOnly()) {
+      command.add("-R");
+    }
+    tools.require(NBD_CLIENT, command);
+    return records.write(attached.withConnection(awaitConnection(device)));
+  }
+
+  /// nbd-client may be a moment ahead of the kernel.
+  private NbdDevices.Connection awaitConnection(String device) throws IOException {
+    var retries = new RetryWindow(Duration.ofSeconds(WAIT_SECONDS), POLL);
+    while (true) {
+      var connection = nbdDevices.connection(device);
+      if (connection.isPresent()) {
+        return connection.get();
+      }
+      if (!retries.goesOn()) {
+        throw new IOException(
+            "%s is not connected after %d seconds".formatted(device, WAIT_SECONDS));
+      }
+    }
+  }
+
+  private Mount attachLoop(String socket, Mount mount) throws IOException {
+    var shown = showAsFile(socket, mount);
+    var command = new ArrayList<>(List.of("losetup", "--find", "--show"));
+    if (mount.readOnly()) {
+      command.add("--read-only");
+    }
+    command.add(disk(shown).toString());
+    return records.write(shown.withDevice(tools.require(MOUNT, command)));
+  }
+
+  private Mount showAsFile(String socket, Mount mount) throws IOException {
+    var fuse = Files.createTempDirectory("lumeo-volume-");
+    var planned = note(mount.withFuse(fuse.toString(), null), fuse);
+    var program = gateway.isPresent() ? FuseProgram.QEMU : FuseProgram.NBDFUSE;
+    long running =
+        program.start(
+            tools,
+            new FuseProgram.Export(socket, mount.volume(), disk(planned), mount.readOnly()),
+            pid -> records.write(mount.withFuse(fuse.toString(), pid)));
+    return mount.withFuse(fuse.toString(), running);
+  }
+
+  /// The mount point is a new folder of the caller's. In the pool's directory, which may be another
+  /// user's, a link could make root mount over anything.
+  private Mount note(Mount mount, Path fuse) throws IOException {
+    try {
+      return records.write(mount);
+    } catch (IOException e) {
+      Files.delete(fuse);
+      throw e;
+    }
+  }
+
+  private static String device(Mount mount) {
+    return requireNonNull(mount.device());
+  }
+
+  private static Path disk(Mount mount) {
+    return Path.of(requireNonNull(mount.fuseDirectory()), "disk");
+  }
+
+  /// What is on the device; makes what was asked for when there is nothing.
+  private String fileSystem(Request request, String device) throws IOException {
+    var probe =
+        tools.run(
+            UTIL_LINUX,
+            List.of("blkid", "-p", "-s", "TYPE", "-s", "PTTYPE", "-o", "value", device));
+    var wanted = request.fileSystem();
+    if (!probe.output().isEmpty()) {
+      var found = probe.output().lines().findFirst().orElse("");
+      if (found.equals(FileSystem.ENCRYPTED)) {
+        throw new StorageException.InvalidArgument(
+            "'%s' is encrypted; attach it with nbd-client, unlock it with cryptsetup and mount that"
+                .formatted(request.name()));
+      }
+      if (found.equals("gpt") || found.equals("dos")) {
+        throw new StorageException.InvalidArgument(
+            "'%s' has partitions (%s); attach it with nbd-client and mount one of them, such as /dev/nbd0p1"
+                .formatted(request.name(), found));
+      }
+      if (wanted != null && !found.equals(wanted.word())) {
+        throw new StorageException.AlreadyExists(
+            "'%s' holds %s and is not formatted again; leave out --fs to mount it"
+                .formatted(request.name(), found));
+      }
+      return found;
+    }
+    if (request.readOnly()) {
+      throw new StorageException.ReadOnly(
+          "'%s' has no file system and takes no writes; make one on a volume"
+              .formatted(request.name()));
+    }
+    if (wanted == null) {
+      throw new StorageException.InvalidArgument(
+          "'%s' has no file system; make one with --fs ext4 or --fs xfs".formatted(request.name()));
+    }
+    if (request.written()) {
+      throw new StorageException.AlreadyExists(
+          "'%s' holds data that is no file system known here, and is not formatted; make a new volume, or trim this one when its data is not needed"
+              .formatted(request.name()));
+    }
+    tools.require(wanted.debianPackage(), wanted.make(device));
+    return wanted.word();
+  }
+
+  private static List<String> mountCommand(Request request, Mount mount, String type) {
+    // Whoever can write the volume chooses the owner and mode of every file in it.
+    var options =
+        new ArrayList<>(
+            List.of(request.suid() ? "suid" : "nosuid", request.dev() ? "dev" : "nodev"));
+    if (mount.readOnly()) {
+      options.add("ro");
+      // A snapshot of a mounted file system has a journal to replay, which takes writing.
+      switch (type) {
+        case "ext3", "ext4" -> options.add("noload");
+        case "xfs" -> options.add("norecovery");
+        default -> {}
+      }
+    }
+    if (type.equals("xfs")) {
+      // A snapshot has its origin's UUID, and XFS mounts no UUID twice unless told to.
+      options.add("nouuid");
+    }
+    return List.of(
+        "mount", "-t", type, "-o", String.join(",", options), device(mount), mount.mountPoint());
+  }
+
+  /// Unmounts the volume and takes everything down that was set up for it.
+  public Mount umount(String name) throws IOException {
+    var mount = find(name);
+    requireRoot();
+    undo(mount);
+    return mount;
+  }
+
+  /// What was set up for the volume.
+  public Mount find(String name) throws IOException {
+    return records
+        .read(name)
+        .orElseThrow(() ->
+            new StorageException.NotFound(
+                "'%s' is not mounted by '%s'"
+                    .formatted(name, RemedyAction.MOUNT_VOLUME.of().command())));
+  }
+
+  /// Undoes the steps from the last to the first. A step that was never made, or is undone already,
+  /// is passed over.
+  private void undo(Mount mount) throws IOException {
+    if (isMounted(mount)) {
+      unmount(mount.mountPoint());
+    }
+    if (mount.device() != null) {
+      detach(mount, mount.device());
+    }
+    if (mount.fuseDirectory() != null) {
+      stopFuse(mount, mount.fuseDirectory());
+    }
+    records.remove(mount.volume());
+  }
+
+  private void unmount(String mountPoint) throws IOException {
+    var outcome = tools.run(MOUNT, List.of("umount", mountPoint));
+    if (outcome.exitCode() != 0) {
+      var reason = outcome.output().lines().findFirst().orElse("").replaceFirst("\\.$", "");
+      throw new StorageException.Busy(
+          "%s cannot be unmounted: %s; close what is open there".formatted(mountPoint, reason));
+    }
+  }
+
+  private void detach(Mount mount, String device) throws IOException {
+    if (mount.fuseDirectory() == null) {
+      if (isOurs(mount, nbdDevices.connection(device))) {
+        tools.require(NBD_CLIENT, List.of("nbd-client", "-d", device));
+      }
+    } else if (isOurLoop(mount, device)) {
+      tools.require(MOUNT, List.of("losetup", "--detach", device));
+    }
+  }
+
+  /// An nbd device whose server went away may have been connected by somebody else since.
+  private static boolean isOurs(Mount mount, Optional<NbdDevices.Connection> now) {
+    var ours = mount.connection();
+    return ours != null && now.filter(ours::isStill).isPresent();
+  }
+
+  /// A loop device that was freed may belong to somebody else by now.
+  private static boolean isOurLoop(Mount mount, String device) {
+    var backing =
+        Path.of("/sys/block", Path.of(device).getFileName().toString(), "loop/backing_file");
+    try {
+      return Files.readString(backing).strip().equals(disk(mount).toString());
+    } catch (IOException _) {
+      return false; // it is detached, or being detached (ENODEV)
+    }
+  }
+
+  private void stopFuse(Mount mount, String fuseDirectory) throws IOException {
+    // nbdfuse shows a single file by mounting over its directory, qemu by mounting over the file.
+    for (var covered : List.of(fuseDirectory, disk(mount).toString())) {
+      if (MountTable.now().at(covered).isPresent()) {
+        uncover(mount.volume(), covered);
+      }
+    }
+    if (mount.fusePid() != null) {
+      awaitEnd(mount.fusePid());
+    }
+    Files.deleteIfExists(disk(mount));
+    Files.deleteIfExists(Path.of(fuseDirectory));
+  }
+
+  /// The kernel releases a loop device's file shortly after the detach, or later if another process
+  /// is probing the device.
+  private void uncover(String volume, String fuseDirectory) throws IOException {
+    var retries = new RetryWindow(Duration.ofSeconds(WAIT_SECONDS), POLL);
+    while (tools.run(MOUNT, List.of("umount", fuseDirectory)).exitCode() != 0) {
+      if (!retries.goesOn()) {
+        throw new StorageException.Busy(
+            "'%s' is unmounted, but another process still has its device open".formatted(volume),
+            unmountRemedy(volume, directory).withInstruction("say '{command}' again in a moment"));
+      }
+    }
+  }
+
+  /// nbdfuse ends when its directory is unmounted, qemu when it is told to; until then they may
+  /// still be sending.
+  private static void awaitEnd(long pid) throws IOException {
+    var process =
+        ProcessHandle.of(pid).filter(it -> FuseProgram.NBDFUSE.is(it) || FuseProgram.QEMU.is(it));
+    if (process.isEmpty()) {
+      return;
+    }
+    process.filter(FuseProgram.QEMU::is).ifPresent(ProcessHandle::destroy);
+    try {
+      process.get().onExit().get(WAIT_SECONDS, TimeUnit.SECONDS);
+    } catch (TimeoutException e) {
+      throw new StorageException.Busy(
+          "the NBD client (process " + pid + ") does not end; end it by hand");
+    } catch (ExecutionException e) {
+      throw new IOException("the NBD client (process " + pid + ") cannot be watched", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    }
+  }
+
+  /// Whether the device that was set up, and no other under its name, is mounted where it was.
+  private boolean isMounted(Mount mount) throws IOException {
+    var device = mount.device();
+    return device != null
+        && MountTable.now()
+            .at(mount.mountPoint())
+            .filter(entry -> entry.source().equals(device))
+            .isPresent()
+        && !belongsToOthers(mount, device);
+  }
+
+  /// A disconnected device has no owner: what is still mounted on it is ours.
+  private boolean belongsToOthers(Mount mount, String device) throws IOException {
+    if (mount.fuseDirectory() != null) {
+      return !isOurLoop(mount, device);
+    }
+    var now = nbdDevices.connection(device);
+    return now.isPresent() && !isOurs(mount, now);
+  }
+
+  /// Unmounts the volume, from any working directory.
+  static Remedy unmountRemedy(String volume, Path directory) {
+    return RemedyAction.UNMOUNT_VOLUME.of(volume, directory.toAbsolutePath().normalize());
+  }
+}

@@ -1,0 +1,25 @@
+import org.jspecify.annotations.NullMarked;
+
+/// Application services: every use case of the CLI, the REST API and plug-ins, implemented once.
+/// See `docs/design/service-layer.md`.
+@NullMarked
+module io.lumeo.service {
+  requires transitive io.lumeo.agent;
+  requires transitive io.lumeo.buckets;
+  requires transitive io.lumeo.cluster.driver;
+  requires transitive io.lumeo.doctor;
+  requires transitive io.lumeo.lvm;
+  requires transitive io.lumeo.pools;
+  requires transitive io.lumeo.s3;
+  requires transitive io.lumeo.tuning;
+  requires io.lumeo.fuse;
+  requires io.lumeo.nbd;
+  requires static transitive org.jspecify;
+
+  exports io.lumeo.service;
+  exports io.lumeo.service.audit;
+  exports io.lumeo.service.client;
+  exports io.lumeo.service.config;
+  exports io.lumeo.service.local;
+  exports io.lumeo.service.mount;
+}

@@ -1,0 +1,80 @@
+package io.lumeo.service.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.Volume;
+import io.lumeo.testing.SampleDataPool;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+class InventoryPageTest {
+  private static final Inventory ALL = SampleDataPool.inventory();
+
+  private static Volume numbered(int number) {
+    return Records.with(
+        ALL.volumes().getFirst(),
+        Map.of(
+            "uuid",
+            "uuid-" + number,
+            "name",
+            "name-" + number,
+            "origin",
+            "origin-" + number,
+            "createdAt",
+            Instant.ofEpochSecond(number),
+            "data",
+            new Usage(100, number),
+            "tags",
+            new TreeSet<>(List.of("tag-" + number)),
+            "attributes",
+            new Volume.Attributes("nbd://host/" + number, 1L, "/base", 2L, "data", (long) number)));
+  }
+
+  @Test
+  void volumesComeBackAsTheyWere() throws Exception {
+    var volumes = new ArrayList<>(ALL.volumes());
+    volumes.addAll(
+        List.of(
+            numbered(1),
+            Records.with(numbered(2), Collections.singletonMap("data", null)),
+            numbered(3)));
+
+    var sent = Json.read(Json.write(Records.toTree(InventoryPage.of(ALL, volumes))));
+    var page = Records.fromTree(sent, InventoryPage.class);
+
+    assertThat(page.volumes()).isEqualTo(volumes);
+    assertThat(page.system().pools()).isEqualTo(ALL.pools());
+    assertThat(page.system().volumes()).isEmpty();
+  }
+
+  @Test
+  void volumesThatAreAlikeShareATemplate() {
+    var open = Records.with(numbered(3), "open", !numbered(3).open());
+
+    assertThat(InventoryPage.of(ALL, List.of(numbered(1), open, numbered(2))).rows())
+        .extracting(InventoryPage.Row::template)
+        .containsExactly(0, 1, 0);
+  }
+
+  @Test
+  void aRowThatFitsNoTemplateIsRefused() {
+    var page = InventoryPage.of(ALL, List.of(numbered(1)));
+    var row = page.rows().getFirst();
+
+    for (var bad :
+        List.of(Records.with(row, "template", 1), Records.with(row, "usedBytes", 101L))) {
+      assertThatThrownBy(() -> new InventoryPage(ALL, page.templates(), List.of(bad)))
+          .hasMessageContaining("does not fit its template");
+    }
+  }
+}

@@ -1,0 +1,75 @@
+package io.lumeo.service.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.block.MemoryDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.nbd.NbdClient;
+import io.lumeo.storage.Inspection;
+import io.lumeo.storage.Inspection.Finding;
+import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.net.UnixDomainSocketAddress;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ServingInspectorTest {
+  private static final int LOG_BYTES = 8192;
+  private static final InspectionRequest REQUEST =
+      new InspectionRequest("s", true, List.of(), Map.of(), List.of(), null);
+
+  private final MemoryDevice volume = new MemoryDevice(1 << 20);
+
+  @Test
+  void theHostReadsWhatItWroteAndTheVolumeStaysAsItIs() throws Exception {
+    assertThat(inspect(LOG_BYTES).passed()).isTrue();
+
+    var after = new byte[LOG_BYTES];
+    volume.read(0, MemorySegment.ofArray(after));
+    assertThat(after).containsOnly(0);
+  }
+
+  @Test
+  void aWriteThatFindsNoPlaceIsNotTakenForDamage() {
+    assertThatThrownBy(() -> inspect(LOG_BYTES / 2))
+        .isInstanceOf(StorageFailure.OutOfSpace.class)
+        .hasMessageStartingWith("the inspection has no result");
+  }
+
+  @Test
+  void norIsAVolumeThatCanNoLongerBeReached() {
+    var inspector =
+        new ServingInspector((_, address, _, _) -> {
+          volume.close();
+          return new Inspection(List.of(replayLog(address)), List.of());
+        });
+
+    assertThatThrownBy(() -> inspector.inspect("one", volume, REQUEST, Progress.none()))
+        .isInstanceOf(StorageException.Failed.class);
+  }
+
+  private Inspection inspect(long scratchBytes) throws StorageFailure, IOException {
+    return new ServingInspector(
+            (_, address, _, _) -> new Inspection(List.of(replayLog(address)), List.of()),
+            scratchBytes)
+        .inspect("one", volume, REQUEST, Progress.none());
+  }
+
+  private static Finding replayLog(String address) {
+    var socket = UnixDomainSocketAddress.of(address.substring(address.indexOf('=') + 1));
+    try (var disk = NbdClient.connect(socket, "clone")) {
+      var written = MemorySegment.ofArray(new byte[LOG_BYTES]).fill((byte) 9);
+      var read = MemorySegment.ofArray(new byte[LOG_BYTES]);
+      disk.write(0, written);
+      disk.read(0, read);
+      return new Finding("mount", read.mismatch(written) == -1, "");
+    } catch (IOException e) {
+      return new Finding("mount", false, e.toString());
+    }
+  }
+}

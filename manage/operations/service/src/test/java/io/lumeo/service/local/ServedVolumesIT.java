@@ -1,0 +1,38 @@
+package io.lumeo.service.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.VolumeInspector;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Volumes of another user's pool. Needs root.
+class ServedVolumesIT {
+  private static final String INSPECTION = "01KJMMANG0HHNSNJRJNVNBSND1";
+  private static final String ADDRESS = "nbd+unix:///lumeo-verify-x?socket=/run/lumeo/nbd.sock";
+  private static final InspectionRequest REQUEST =
+      new InspectionRequest("s", true, List.of("/etc/there"), Map.of(), List.of(), null);
+
+  /// Needs root.
+  @Test
+  void anotherUsersPoolIsNamedBeforeAnythingOfItIsMounted(@TempDir Path pool) throws Exception {
+    var warnings = new ArrayList<String>();
+    var inspector = new OwnerWarning(pool, VolumeInspector.NONE, warnings::add);
+    for (int owner : new int[] {0, 54321}) {
+      Files.setAttribute(pool, "unix:uid", owner);
+      assertThatThrownBy(() -> inspector.inspect(INSPECTION, ADDRESS, REQUEST, Progress.none()))
+          .hasMessageStartingWith("no host looks into");
+    }
+    assertThat(warnings)
+        .containsExactly(
+            "mounting a volume of the pool in %s, which belongs to user 54321".formatted(pool));
+  }
+}

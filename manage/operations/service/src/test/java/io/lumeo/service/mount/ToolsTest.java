@@ -1,0 +1,32 @@
+package io.lumeo.service.mount;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.InterruptedIOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ToolsTest {
+  private final Tools tools = new Tools();
+
+  @Test
+  void aMissingProgramNamesItsPackage() {
+    assertThatThrownBy(() -> tools.run("some", List.of("no-such-program")))
+        .hasMessage("no-such-program cannot be run; install the package some");
+  }
+
+  @Test
+  void aProgramThatDoesNotStartIsNotCalledMissing(@TempDir Path folder) {
+    var builder = new ProcessBuilder("sh").directory(folder.resolve("gone").toFile());
+    assertThatThrownBy(() -> tools.start("dash", builder))
+        .hasMessageStartingWith("sh was interrupted or could not start");
+  }
+
+  @Test
+  void aProgramThatASignalEndsWasInterrupted() {
+    assertThatThrownBy(() -> tools.run("dash", List.of("sh", "-c", "kill -TERM $$")))
+        .isInstanceOf(InterruptedIOException.class);
+  }
+}
