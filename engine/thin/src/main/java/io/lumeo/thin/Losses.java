@@ -41,7 +41,7 @@ final class Losses {
   /// Every volume of the catalogue that is not among `devices` is gone.
   void goneExcept(Map<ThinId, DeviceDetails> devices) {
     for (var entry : catalogue.entries()) {
-      if (!Volumes.isSame(entry, devices.get(entry.volume().id()))) {
+      if (!VolumeRegistry.isSame(entry, devices.get(entry.volume().id()))) {
         gone(entry.volume().id());
       }
     }

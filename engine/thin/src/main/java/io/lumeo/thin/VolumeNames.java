@@ -11,7 +11,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Which thin device has which name, and which ids are free. Every device of the pool has a name
-/// here, but those that are being deleted. Not thread-safe: [Volumes] holds its lock.
+/// here, but those that are being deleted. Not thread-safe: callers hold the lock of
+/// [VolumeRegistry].
 final class VolumeNames {
   private final Map<String, ThinId> ids = new HashMap<>();
   private final Map<ThinId, String> names = new HashMap<>();

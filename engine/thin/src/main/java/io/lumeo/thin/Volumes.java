@@ -8,30 +8,20 @@ import io.lumeo.block.ZeroMode;
 import io.lumeo.problem.RemedyAction;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// A pool as people use it: volumes, snapshots and clones by name.
 ///
-/// Names live in the [Catalogue], devices in the [Pool]. An entry is written before its device is
-/// created and removed after it was deleted, so that after a crash there can be an entry without a
-/// device, which is dropped at the next opening, but no nameless device of ours. Devices that
-/// others made, such as the kernel, appear as `thin-<id>`.
+/// This class opens and closes the pool's files, and delegates each operation on volumes to a class
+/// of its own. They share the `VolumeRegistry`, which keeps names and thin devices consistent.
 ///
 /// All methods may be called by many threads; changes of the set of volumes are made one after the
 /// other, I/O is not.
@@ -41,20 +31,13 @@ public final class Volumes implements Closeable {
   private final BlockDevice metadataFile;
   private final BlockDevice dataFile;
   private final Pool pool;
-  private final PoolClock clock;
   private final Catalogue catalogue;
-
-  private final ReentrantLock lock = new ReentrantLock();
-
-  private final VolumeNames names = new VolumeNames();
-
-  /// The sizes of devices that others made, once asked for. Nobody can map more than that here.
-  private final Map<ThinId, Long> foreignSizes = new HashMap<>();
-
-  private final ExternalOrigins externalOrigins = new ExternalOrigins();
-
-  /// Deleted devices that still hold something, and that nobody is giving back.
-  private final Queue<ThinId> remains = new ArrayDeque<>();
+  private final VolumeRegistry registry;
+  private final VolumeCreator creator;
+  private final VolumeDeleter deleter;
+  private final VolumeRollback rollback;
+  private final VolumeResizer resizer;
+  private final SnapshotComparer comparer;
 
   /// How a pool is made.
   ///
@@ -102,15 +85,13 @@ public final class Volumes implements Closeable {
     this.dataFile = dataFile;
     this.pool = pool;
     this.catalogue = catalogue;
-    this.clock = clock;
-    pool.holdEventsWhile(lock::isHeldByCurrentThread);
+    registry = new VolumeRegistry(pool, catalogue);
+    creator = new VolumeCreator(pool, catalogue, clock, registry);
+    deleter = new VolumeDeleter(pool, catalogue, registry);
+    rollback = new VolumeRollback(pool, catalogue, clock, registry, deleter);
+    resizer = new VolumeResizer(pool, registry);
+    comparer = new SnapshotComparer(registry);
     pool.beforeFirstCommit(catalogue::withdrawNote);
-  }
-
-  /// Lets go of the lock; listeners hear what has happened under it.
-  private void unlock() {
-    lock.unlock();
-    pool.deliverEvents();
   }
 
   // Making, opening, closing
@@ -223,7 +204,7 @@ public final class Volumes implements Closeable {
         allocateIfThereIsRoom(metadata);
       }
       var volumes = new Volumes(files, metadata, data, pool, catalogue, clock);
-      volumes.reconcile();
+      volumes.registry.reconcile();
       if (pool.mode() == PoolMode.WRITE) {
         volumes.giveBack(leftovers);
       }
@@ -241,102 +222,16 @@ public final class Volumes implements Closeable {
     return closeable;
   }
 
-  /// Drops entries whose device is gone or is another one now: their creation was never committed,
-  /// or somebody else deleted them. A pool that cannot be written keeps them: after a repair the
-  /// device may be there again.
-  private void reconcile() throws IOException {
-    var present = new HashMap<ThinId, DeviceDetails>();
-    for (var details : pool.devices()) {
-      present.put(details.id(), details);
-      names.used(details.id());
-    }
-    var settled = settle(present);
-    var gone = new ArrayList<ThinId>();
-    var grown = new ArrayList<Catalogue.Entry>();
-    for (var entry : catalogue.entries()) {
-      var volume = entry.volume();
-      if (!isSame(entry, present.get(volume.id()))) {
-        gone.add(volume.id());
-      } else if (catalogue.isBeingDeleted(volume.id())) {
-        names.unname(volume.id());
-        remains.add(volume.id());
-      } else if (!names.contains(volume.name())) {
-        names.bind(volume.name(), volume.id());
-        if (VolumeRules.isUnnamed(volume.name()) && mappedSize(volume.id()) > volume.sizeBytes()) {
-          grown.add(entry(volume.withSize(mappedSize(volume.id()))));
-        }
-      }
-    }
-    if (pool.status().mode() == PoolMode.WRITE) {
-      catalogue.put(settled);
-      catalogue.drop(gone);
-      catalogue.put(grown);
-    }
-    for (var details : present.values()) {
-      if (!names.contains(details.id()) && !remains.contains(details.id())) {
-        names.bind(VolumeRules.unnamed(details.id()), details.id());
-        if (details.mappedBlocks() == 0) {
-          foreignSizes.put(details.id(), 0L);
-        }
-      }
-    }
-  }
-
-  /// Writes down how rollbacks ended of which that could not be written when they did. Whether one
-  /// was done is seen by the tick on which its device last took part in a snapshot, which is told
-  /// no more after the next.
-  private void settleRollbacks() throws IOException {
-    if (catalogue.rollbacks().isEmpty()) {
-      return;
-    }
-    var present = new HashMap<ThinId, DeviceDetails>();
-    for (var rollback : catalogue.rollbacks()) {
-      var id = rollback.entry().volume().id();
-      present.put(id, pool.details(id));
-    }
-    catalogue.put(settle(present));
-  }
-
-  /// What holds of devices whose rollback was begun and is not known to have ended.
-  private List<Catalogue.Entry> settle(Map<ThinId, DeviceDetails> present) {
-    var settled = new ArrayList<Catalogue.Entry>();
-    for (var rollback : catalogue.rollbacks()) {
-      var id = rollback.entry().volume().id();
-      var details = present.get(id);
-      var before = catalogue.entry(id);
-      if (before != null && details != null && isSame(before, details)) {
-        boolean done = details.snapshotTime() == rollback.snapshotTime();
-        var entry = done ? rollback.entry() : before;
-        catalogue.assume(entry);
-        settled.add(entry);
-      }
-    }
-    return settled;
-  }
-
-  private void unbind(ThinId id) {
-    names.unbind(id);
-    foreignSizes.remove(id);
-  }
-
-  static boolean isSame(Catalogue.Entry entry, @Nullable DeviceDetails details) {
-    return details != null
-        && details.creationTime() == entry.creationTime()
-        && details.transactionId() == entry.transactionId();
-  }
-
   /// Finishes I/O, commits, and releases the locks. Devices that are still open fail from then on.
   @Override
   public void close() throws IOException {
-    lock.lock();
-    try (metadataFile;
+    try (var _ = registry.lock();
+        metadataFile;
         dataFile;
         catalogue;
-        externalOrigins) {
+        registry) {
       pool.close();
       noteLastCommit();
-    } finally {
-      unlock();
     }
   }
 
@@ -377,11 +272,8 @@ public final class Volumes implements Closeable {
   /// How often names, sizes, tags, lineage or options were changed, over all of the pool's life;
   /// not what is written to volumes. Who made a plan sees by it whether the plan still holds.
   public long changeCount() {
-    lock.lock();
-    try {
+    try (var _ = registry.lock()) {
       return catalogue.changeCount();
-    } finally {
-      unlock();
     }
   }
 
@@ -392,29 +284,23 @@ public final class Volumes implements Closeable {
 
   /// How the pool will behave when it is opened next, unless its opener says otherwise.
   public PoolOptions keptOptions() {
-    lock.lock();
-    try {
+    try (var _ = registry.lock()) {
       return catalogue.options();
-    } finally {
-      unlock();
     }
   }
 
   /// Changes what can be changed on an open pool, and keeps it for the next opening. Whether the
   /// pool is read-only is only kept: it is decided when it is opened.
   public void setOptions(PoolOptions options) throws IOException {
-    lock.lock();
-    try {
+    try (var _ = registry.lock()) {
       var kept = catalogue.options();
       if (!options.equals(kept.withReadOnly(options.readOnly()))) {
-        requireWritable();
+        registry.requireWritable();
       }
       if (!options.equals(kept)) {
         catalogue.setOptions(options);
       }
       pool.setOptions(options);
-    } finally {
-      unlock();
     }
   }
 
@@ -478,48 +364,7 @@ public final class Volumes implements Closeable {
   /// Carries out one of the kernel's message strings. Devices made so appear as `thin-<id>`; a
   /// snapshot made so is a clone, as large as its origin.
   public void message(String message) throws IOException {
-    lock.lock();
-    try {
-      switch (PoolMessage.parse(message)) {
-        case PoolMessage.CreateThin(var id) -> {
-          pool.message(message);
-          forget(id); // also without an entry: this says that the volumes are others now
-          names.bind(VolumeRules.unnamed(id), id);
-          names.used(id);
-        }
-        case PoolMessage.CreateSnapshot(var id, var origin) -> {
-          requireWritable();
-          settleRollbacks();
-          pool.message(message);
-          forgetDeleted(id);
-          names.bind(VolumeRules.unnamed(id), id);
-          names.used(id);
-          var from = volume(origin);
-          var made =
-              new Volume(
-                  VolumeRules.unnamed(id),
-                  id,
-                  from.sizeBytes(),
-                  Volume.Kind.CLONE,
-                  from.name(),
-                  clock.now(),
-                  Collections.emptySortedSet(),
-                  null,
-                  from.externalOrigin());
-          catalogue.put(List.of(entry(made, origin)));
-        }
-        case PoolMessage.Delete(var id) -> {
-          pool.message(message);
-          forget(id);
-        }
-        case PoolMessage.SetTransactionId _,
-            PoolMessage.ReserveMetadataSnapshot _,
-            PoolMessage.ReleaseMetadataSnapshot _ ->
-            pool.message(message);
-      }
-    } finally {
-      unlock();
-    }
+    creator.message(message);
   }
 
   /// Grows the data device to `newBytes`. Durable on return.
@@ -529,9 +374,8 @@ public final class Volumes implements Closeable {
 
   /// Grows the metadata device to `newBytes`. Durable on return.
   public void extendMetadata(long newBytes) throws IOException {
-    lock.lock();
-    try {
-      requireWritable();
+    try (var _ = registry.lock()) {
+      registry.requireWritable();
       long before = metadataFile.sizeBytes();
       long wanted = Math.min(newBytes, PoolMetadata.maxBytes());
       if (wanted > before) {
@@ -541,8 +385,6 @@ public final class Volumes implements Closeable {
       // All of it: an earlier try may have made the file larger and found no space for it.
       allocate(metadataFile);
       pool.extendMetadata(newBytes);
-    } finally {
-      unlock();
     }
   }
 
@@ -596,79 +438,21 @@ public final class Volumes implements Closeable {
 
   /// All volumes, snapshots and clones, in order of their ids.
   public List<Volume> list() {
-    lock.lock();
-    try {
-      return names.ids().stream().map(this::volume).toList();
-    } finally {
-      unlock();
-    }
+    return registry.list();
   }
 
   /// The volume of that name.
   ///
   /// @throws StorageException.NotFound if there is none
   public Volume get(String name) throws StorageException {
-    lock.lock();
-    try {
-      return volume(names.id(name));
-    } finally {
-      unlock();
-    }
+    return registry.get(name);
   }
 
   /// The volume with this id, whatever it is called by now.
   ///
   /// @throws StorageException.NotFound if it was deleted
   public Volume get(ThinId id) throws StorageException {
-    lock.lock();
-    try {
-      return known(id);
-    } finally {
-      unlock();
-    }
-  }
-
-  /// As [#get(ThinId)], under the lock.
-  ///
-  /// @throws StorageException.NotFound if it was deleted
-  private Volume known(ThinId id) throws StorageException {
-    if (!names.contains(id)) {
-      throw new StorageException.NotFound(
-          "thin device %s was deleted meanwhile".formatted(id),
-          RemedyAction.LIST_VOLUMES.of().withInstruction("'{command}' shows what there is"));
-    }
-    return volume(id);
-  }
-
-  private Volume volume(ThinId id) {
-    var entry = catalogue.entry(id);
-    return entry != null && entry.volume().name().equals(names.name(id))
-        ? entry.volume()
-        : foreign(id);
-  }
-
-  /// A device that others made: as large as what it mapped when it was first looked at.
-  private Volume foreign(ThinId id) {
-    return new Volume(
-        VolumeRules.unnamed(id),
-        id,
-        foreignSizes.computeIfAbsent(id, this::mappedSize),
-        Volume.Kind.VOLUME,
-        null,
-        null,
-        Collections.emptySortedSet(),
-        null,
-        null);
-  }
-
-  private long mappedSize(ThinId id) {
-    try {
-      return (pool.highestMappedBlock(id) + 1) * pool.dataBlockBytes();
-    } catch (IOException e) {
-      LOG.log(
-          System.Logger.Level.WARNING, "the size of thin device " + id + " could not be told", e);
-      return 0;
-    }
+    return registry.get(id);
   }
 
   /// Makes an empty volume. Nothing is allocated for it. Durable on return.
@@ -687,98 +471,14 @@ public final class Volumes implements Closeable {
       @Nullable Long quotaBytes,
       @Nullable String externalOrigin)
       throws IOException {
-    VolumeRules.checkSize(sizeBytes);
-    VolumeRules.checkQuota(quotaBytes);
-    var sorted = VolumeRules.sorted(tags);
-    lock.lock();
-    try {
-      requireWritable();
-      checkFree(name);
-      if (externalOrigin != null) {
-        ExternalOrigins.check(externalOrigin);
-      }
-      var volume =
-          new Volume(
-              name,
-              names.newIds(1).getFirst(),
-              sizeBytes,
-              Volume.Kind.VOLUME,
-              null,
-              clock.now(),
-              sorted,
-              quotaBytes,
-              externalOrigin == null ? null : Path.of(externalOrigin).toAbsolutePath().toString());
-      add(List.of(volume), pool.status().snapshotTime(), () -> pool.createThin(volume.id()));
-      return volume;
-    } finally {
-      unlock();
-    }
+    return creator.createVolume(name, sizeBytes, tags, quotaBytes, externalOrigin);
   }
 
   /// Checks a name that something here is to be given: as [#checkNewName], and nothing has it.
   ///
   /// @throws StorageException.AlreadyExists if the name is taken
   public void checkFree(String name) throws StorageException {
-    checkNewName(name);
-    lock.lock();
-    try {
-      if (names.contains(name)) {
-        throw new StorageException.AlreadyExists(
-            "there is a volume or snapshot '%s' already; choose another name".formatted(name));
-      }
-    } finally {
-      unlock();
-    }
-  }
-
-  private interface DeviceChange {
-    void run() throws IOException;
-  }
-
-  private void requireWritable() throws StorageException {
-    if (pool.options().readOnly()) {
-      throw new StorageException.ReadOnly("the pool was opened read-only; open it for writing");
-    }
-  }
-
-  /// Writes the entries, makes the devices, commits; takes the entries back when that fails.
-  private void add(List<Volume> volumes, long creationTime, DeviceChange change)
-      throws IOException {
-    long transactionId = pool.status().transactionId();
-    var entries = new ArrayList<Catalogue.Entry>(volumes.size());
-    for (var volume : volumes) {
-      var originId = volume.origin() == null ? null : names.id(volume.origin());
-      entries.add(new Catalogue.Entry(volume, transactionId, (int) creationTime, originId));
-    }
-    catalogue.put(entries);
-    try {
-      change.run();
-      pool.commit();
-    } catch (IOException | RuntimeException e) {
-      takeBack(volumes, e);
-      throw e;
-    }
-    for (var volume : volumes) {
-      names.bind(volume.name(), volume.id());
-    }
-  }
-
-  /// Drops the entries again. When a commit failed the pool may know more than was answered: then
-  /// the next opening decides.
-  private void takeBack(List<Volume> volumes, Exception cause) {
-    try {
-      if (isIntact()) {
-        catalogue.drop(volumes.stream().map(Volume::id).toList());
-      }
-    } catch (IOException e) {
-      cause.addSuppressed(e);
-    }
-  }
-
-  /// Whether no commit and no change has failed.
-  private boolean isIntact() {
-    var mode = pool.status().mode();
-    return mode != PoolMode.READ_ONLY && mode != PoolMode.FAIL;
+    registry.checkFree(name);
   }
 
   /// Makes a point-in-time copy of a volume, clone or snapshot. Shares everything until one of them
@@ -790,7 +490,7 @@ public final class Volumes implements Closeable {
   /// Makes many snapshots at one moment, on one tick of the snapshot clock, in one transaction: all
   /// or none.
   public List<Volume> createSnapshots(List<SnapshotRequest> requests) throws IOException {
-    return share(requests, Volume.Kind.SNAPSHOT, null);
+    return creator.share(requests, Volume.Kind.SNAPSHOT, null);
   }
 
   /// Makes a writable volume that starts as `origin` is now; usually of a snapshot.
@@ -803,57 +503,7 @@ public final class Volumes implements Closeable {
   /// @param quotaBytes the most it may map, or null for what its origin may
   public Volume createClone(String name, ThinId origin, Set<String> tags, @Nullable Long quotaBytes)
       throws IOException {
-    VolumeRules.checkQuota(quotaBytes);
-    var request = new SnapshotRequest(name, origin, tags);
-    return share(List.of(request), Volume.Kind.CLONE, quotaBytes).getFirst();
-  }
-
-  private List<Volume> share(
-      List<SnapshotRequest> requests, Volume.Kind kind, @Nullable Long quotaBytes)
-      throws IOException {
-    lock.lock();
-    try {
-      requireWritable();
-      var asked = new HashSet<String>();
-      for (var request : requests) {
-        checkFree(request.name());
-        known(request.origin());
-        VolumeRules.sorted(request.tags());
-        if (!asked.add(request.name())) {
-          throw new StorageException.AlreadyExists(
-              "'%s' is asked for twice in one batch; choose another name"
-                  .formatted(request.name()));
-        }
-      }
-      if (requests.isEmpty()) {
-        return List.of();
-      }
-      settleRollbacks();
-      var made = new ArrayList<Volume>(requests.size());
-      var pairs = new ArrayList<Pool.SnapshotPair>(requests.size());
-      var now = clock.now();
-      var free = names.newIds(requests.size()).iterator();
-      for (var request : requests) {
-        var origin = known(request.origin());
-        var volume =
-            new Volume(
-                request.name(),
-                free.next(),
-                origin.sizeBytes(),
-                kind,
-                origin.name(),
-                now,
-                VolumeRules.sorted(request.tags()),
-                kind == Volume.Kind.CLONE && quotaBytes == null ? origin.quotaBytes() : quotaBytes,
-                origin.externalOrigin());
-        made.add(volume);
-        pairs.add(new Pool.SnapshotPair(volume.id(), origin.id()));
-      }
-      add(made, pool.status().snapshotTime() + 1, () -> pool.createSnapshots(pairs));
-      return List.copyOf(made);
-    } finally {
-      unlock();
-    }
+    return creator.createClone(name, origin, tags, quotaBytes);
   }
 
   /// Makes a snapshot of a volume itself: it stays what it is now, and nobody writes to it any
@@ -862,18 +512,15 @@ public final class Volumes implements Closeable {
   ///
   /// @throws StorageException.Busy if somebody has it open
   public Volume freeze(ThinId id) throws IOException {
-    lock.lock();
-    try {
-      requireWritable();
-      var volume = known(id);
+    try (var _ = registry.lock()) {
+      registry.requireWritable();
+      var volume = registry.known(id);
       if (volume.isSnapshot()) {
         return volume;
       }
-      requireDeletable(volume);
+      deleter.requireDeletable(volume);
       pool.commit();
-      return update(volume, Volume::frozen);
-    } finally {
-      unlock();
+      return registry.update(volume, Volume::frozen);
     }
   }
 
@@ -888,125 +535,14 @@ public final class Volumes implements Closeable {
 
   /// Deletes the volume with this id, as [#delete(String, Progress)].
   public void delete(ThinId id, Progress progress) throws IOException {
-    if (!deleteAtOnce(id, progress)) {
-      giveBack(id, progress);
-    }
-  }
-
-  /// Deletes what one change can. Of what is larger, only the name is gone on return, durably.
-  private boolean deleteAtOnce(ThinId id, Progress progress) throws IOException {
-    lock.lock();
-    try {
-      var volume = known(id);
-      Pool.stopIfAsked(progress, 0, 1, "deleting " + volume.name());
-      requireWritable();
-      requireDeletable(volume);
-      if (isLarge(id)) {
-        catalogue.beginDeletion(entry(volume));
-        names.unname(id);
-        return false;
-      }
-      pool.delete(id);
-      pool.commit();
-      forget(id);
-      progress.update(1, 1);
-      return true;
-    } finally {
-      unlock();
-    }
-  }
-
-  private void requireDeletable(Volume volume) throws IOException {
-    try {
-      pool.requireDeletable(volume.id());
-    } catch (StorageException.Busy e) {
-      var busy =
-          new StorageException.Busy(
-              "'%s' is open; close what uses it and try again".formatted(volume.name()));
-      busy.initCause(e);
-      throw busy;
-    }
-  }
-
-  /// Whether others would wait noticeably for all of it to be given back in one change.
-  private boolean isLarge(ThinId id) throws IOException {
-    return pool.details(id).mappedBlocks() > ThinDevice.UNMAP_STEP_BLOCKS;
+    deleter.delete(id, progress);
   }
 
   /// Gives back what deleted volumes still hold, and what volumes held before they were rolled
   /// back. Others are served meanwhile. What cannot be given back now, or when it is stopped, is
   /// given back by the next call or when the pool is opened next.
   public void giveBack(Progress progress) {
-    for (var id = nextRemains(); id != null; id = nextRemains()) {
-      if (!giveBack(id, progress)) {
-        return;
-      }
-    }
-  }
-
-  private @Nullable ThinId nextRemains() {
-    lock.lock();
-    try {
-      return remains.poll();
-    } finally {
-      unlock();
-    }
-  }
-
-  /// Returns false when something is left for later.
-  private boolean giveBack(ThinId id, Progress progress) {
-    try {
-      if (pool.deleteInSteps(id, progress)) {
-        pool.commit();
-        forgetDeleted(id);
-        return true;
-      }
-    } catch (IOException e) {
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "what a deleted volume held is not given back yet: {0}",
-          e.getMessage());
-    }
-    lock.lock();
-    try {
-      boolean isLeft = names.isNameless(id); // else it is gone, and its number may be another's
-      if (isLeft) {
-        remains.add(id);
-      }
-      return !isLeft;
-    } finally {
-      unlock();
-    }
-  }
-
-  /// Once, by whoever sees first that its device is gone: another may have its number soon.
-  private void forgetDeleted(ThinId id) throws IOException {
-    lock.lock();
-    try {
-      if (names.isNameless(id)) {
-        forget(id);
-      }
-    } finally {
-      unlock();
-    }
-  }
-
-  private void forget(ThinId id) throws IOException {
-    var entry = catalogue.entry(id);
-    unbind(id);
-    remains.remove(id); // who gets the number next keeps what it holds
-    catalogue.drop(List.of(id)); // also where it has no entry: a change that is counted
-    if (entry != null) {
-      closeIfUnused(entry.volume().externalOrigin());
-    }
-  }
-
-  private void closeIfUnused(@Nullable String externalOrigin) throws IOException {
-    if (externalOrigin != null
-        && catalogue.entries().stream()
-            .noneMatch(entry -> externalOrigin.equals(entry.volume().externalOrigin()))) {
-      externalOrigins.close(externalOrigin);
-    }
+    deleter.giveBack(progress);
   }
 
   /// Makes the volume's content and size that of the snapshot, which stays. Works while the volume
@@ -1020,117 +556,7 @@ public final class Volumes implements Closeable {
   /// Rolls back the volume with this id to the snapshot with that, as [#rollback(String, String)].
   /// If it held much before, that is left to [#giveBack].
   public Volume rollback(ThinId volumeId, ThinId snapshotId) throws IOException {
-    lock.lock();
-    try {
-      requireWritable();
-      var target = known(volumeId);
-      var source = known(snapshotId);
-      if (target.isSnapshot()) {
-        throw new StorageException.InvalidArgument(
-            "'%s' is a snapshot and does not change; roll back a volume, or clone the snapshot"
-                .formatted(target.name()));
-      }
-      if (target.id().equals(source.id())) {
-        throw new StorageException.InvalidArgument(
-            "'%s' cannot be rolled back to itself; name a snapshot".formatted(target.name()));
-      }
-      settleRollbacks();
-      var externalOrigin = externalOrigin(source);
-      var after = target.withSize(source.sizeBytes()).withExternalOrigin(source.externalOrigin());
-      rollBackContent(target, after, source.id(), externalOrigin);
-      catalogue.assume(entry(after)); // it is so, whether that can be written down or not
-      return update(target, _ -> after);
-    } finally {
-      unlock();
-    }
-  }
-
-  /// Whenever the power is cut, the volume's size and external origin are those of what is in it:
-  /// which of them hold is seen in the metadata.
-  private void rollBackContent(
-      Volume target, Volume after, ThinId source, @Nullable BlockDevice externalOrigin)
-      throws IOException {
-    if (isIntact()) { // else the pool refuses
-      int tick = Math.toIntExact(pool.status().snapshotTime() + 1);
-      catalogue.put(entry(target), new Catalogue.Rollback(entry(after), tick));
-    }
-    var heir = isIntact() && isLarge(target.id()) ? names.newIds(1).getFirst() : null;
-    try {
-      if (heir != null) {
-        names.unname(heir);
-        catalogue.beginDeletion(heirOf(target, heir));
-      }
-      pool.rollBack(target.id(), source, heir, after.sizeBytes(), externalOrigin);
-    } catch (IOException | RuntimeException e) {
-      takeBackRollback(target, heir, e);
-      throw e;
-    }
-    if (heir != null) {
-      remains.add(heir);
-    }
-  }
-
-  /// A device for what a volume had before a rollback, which is deleted from the beginning.
-  private Catalogue.Entry heirOf(Volume target, ThinId id) {
-    var status = pool.status();
-    var volume =
-        new Volume(
-            VolumeRules.unnamed(id),
-            id,
-            target.sizeBytes(),
-            Volume.Kind.CLONE,
-            null,
-            clock.now(),
-            Collections.emptySortedSet(),
-            null,
-            null);
-    return new Catalogue.Entry(
-        volume, status.transactionId(), Math.toIntExact(status.snapshotTime() + 1), null);
-  }
-
-  /// Nothing was rolled back. After a commit that failed it may be all the same, which the next
-  /// opening sees; so it does when this cannot be written.
-  private void takeBackRollback(Volume target, @Nullable ThinId heir, Exception cause) {
-    try {
-      if (isIntact()) {
-        update(target, UnaryOperator.identity());
-        if (heir != null) {
-          forget(heir);
-        }
-      }
-    } catch (IOException e) {
-      cause.addSuppressed(e);
-    }
-  }
-
-  private Volume update(Volume before, UnaryOperator<Volume> change) throws IOException {
-    requireWritable();
-    var after = change.apply(before);
-    var changed = new ArrayList<Catalogue.Entry>();
-    changed.add(entry(after));
-    if (!after.name().equals(before.name())) {
-      var origin = entry(before);
-      for (var entry : catalogue.entries()) {
-        if (entry.isMadeFrom(origin)) {
-          changed.add(entry.withOrigin(after.name()));
-        }
-      }
-    }
-    catalogue.putTogether(changed);
-    unbind(before.id());
-    names.bind(after.name(), after.id());
-    return after;
-  }
-
-  /// With what was known of its origin.
-  private Catalogue.Entry entry(Volume volume) throws IOException {
-    var known = catalogue.entry(volume.id());
-    return entry(volume, known == null ? null : known.originId());
-  }
-
-  private Catalogue.Entry entry(Volume volume, @Nullable ThinId originId) throws IOException {
-    var details = pool.details(volume.id());
-    return new Catalogue.Entry(volume, details.transactionId(), details.creationTime(), originId);
+    return rollback.rollback(volumeId, snapshotId);
   }
 
   /// Changes the size. Growing costs nothing; shrinking gives back what lies beyond the new end,
@@ -1145,8 +571,7 @@ public final class Volumes implements Closeable {
 
   /// Changes the size of the volume with this id, as [#resize(String, long)].
   public Volume resize(ThinId id, long sizeBytes) throws IOException {
-    VolumeRules.checkSize(sizeBytes);
-    return resize(resizable(id), sizeBytes);
+    return resizer.resize(id, sizeBytes);
   }
 
   /// The same for whoever has decided by the size that it had: what was to make it larger must not
@@ -1154,151 +579,23 @@ public final class Volumes implements Closeable {
   ///
   /// @throws StorageException.Busy if it has not `fromBytes` any more
   public Volume resize(ThinId id, long fromBytes, long sizeBytes) throws IOException {
-    VolumeRules.checkSize(sizeBytes);
-    var before = resizable(id);
-    if (before.sizeBytes() != fromBytes) {
-      throw changedMeanwhile(before);
-    }
-    return resize(before, sizeBytes);
-  }
-
-  private Volume resize(Volume before, long sizeBytes) throws IOException {
-    return sizeBytes < before.sizeBytes() ? shrink(before, sizeBytes) : record(before, sizeBytes);
-  }
-
-  private Volume resizable(ThinId id) throws IOException {
-    lock.lock();
-    try {
-      requireWritable();
-      var volume = known(id);
-      if (volume.isSnapshot()) {
-        throw new StorageException.InvalidArgument(
-            "'%s' is a snapshot and does not change; clone it and resize the clone"
-                .formatted(volume.name()));
-      }
-      return volume;
-    } finally {
-      unlock();
-    }
-  }
-
-  /// Without the lock until it is recorded, since it may wait for space that somebody else has to
-  /// make.
-  private Volume shrink(Volume before, long sizeBytes) throws IOException {
-    try (var device = open(before.id())) {
-      var shrink = shrink(device, before, sizeBytes);
-      try {
-        // Else a power cut could leave it small with all it had, to be seen when it grows again.
-        device.flush();
-        return recordShrunk(before, device, shrink, sizeBytes);
-      } catch (IOException | RuntimeException e) {
-        openAsListed(device, shrink, e);
-        throw e;
-      }
-    }
-  }
-
-  private static DeviceState.Shrink shrink(ThinDevice device, Volume before, long sizeBytes)
-      throws IOException {
-    try {
-      return device.shrink(sizeBytes);
-    } catch (StorageException.Busy e) {
-      throw changedMeanwhile(before, e);
-    }
-  }
-
-  private Volume recordShrunk(
-      Volume before, ThinDevice device, DeviceState.Shrink shrink, long sizeBytes)
-      throws IOException {
-    lock.lock();
-    try {
-      // A rollback to a snapshot of the old size changes nothing in the catalogue.
-      device.requireInForce(shrink);
-      return record(before, sizeBytes);
-    } catch (StorageException.Busy e) {
-      throw changedMeanwhile(before, e);
-    } finally {
-      unlock();
-    }
-  }
-
-  /// A shrink failed: handles are as large again as the catalogue says.
-  private void openAsListed(ThinDevice device, DeviceState.Shrink shrink, Exception cause) {
-    lock.lock();
-    try {
-      device.takeBack(shrink, known(device.id()).sizeBytes());
-    } catch (StorageException e) {
-      cause.addSuppressed(e);
-    } finally {
-      unlock();
-    }
-  }
-
-  private Volume record(Volume before, long sizeBytes) throws IOException {
-    lock.lock();
-    try {
-      var now = known(before.id());
-      if (now.sizeBytes() != before.sizeBytes()) {
-        throw changedMeanwhile(now);
-      }
-      var after = update(now, volume -> volume.withSize(sizeBytes));
-      pool.changeSettings(before.id(), state -> state.resize(sizeBytes));
-      return after;
-    } finally {
-      unlock();
-    }
-  }
-
-  private static StorageException changedMeanwhile(Volume volume, StorageException cause) {
-    var changed = changedMeanwhile(volume);
-    changed.initCause(cause);
-    return changed;
-  }
-
-  private static StorageException changedMeanwhile(Volume volume) {
-    return new StorageException.Busy(
-        "the size of '%s' was changed meanwhile; look at it and resize again if it is still to be"
-            .formatted(volume.name()));
+    return resizer.resize(id, fromBytes, sizeBytes);
   }
 
   /// Gives a volume another name. What has it open keeps it open.
   public Volume rename(String name, String newName) throws IOException {
-    lock.lock();
-    try {
-      var before = volume(names.id(name));
-      checkFree(newName);
-      return update(before, volume -> volume.withName(newName));
-    } finally {
-      unlock();
-    }
+    return registry.rename(name, newName);
   }
 
   /// Renames a volume and replaces its tags in one write: a power cut leaves both or neither. A
   /// device made outside Lumeo may get its name `thin-<id>` back.
   public Volume relabel(ThinId id, String newName, Set<String> tags) throws IOException {
-    var sorted = VolumeRules.sorted(tags);
-    lock.lock();
-    try {
-      var before = known(id);
-      if (!newName.equals(before.name()) && !newName.equals(VolumeRules.unnamed(id))) {
-        checkFree(newName);
-      }
-      return update(before, volume -> volume.withName(newName).withTags(sorted));
-    } finally {
-      unlock();
-    }
+    return registry.relabel(id, newName, tags);
   }
 
   /// Replaces the tags.
   public Volume setTags(String name, Set<String> tags) throws IOException {
-    lock.lock();
-    try {
-      var before = volume(names.id(name));
-      var sorted = VolumeRules.sorted(tags);
-      return update(before, volume -> volume.withTags(sorted));
-    } finally {
-      unlock();
-    }
+    return registry.setTags(name, tags);
   }
 
   /// Limits how much the volume may map, from now on; null is no limit. What is mapped beyond
@@ -1309,39 +606,22 @@ public final class Volumes implements Closeable {
 
   /// Limits the volume with this id, as [#setQuota(String, Long)].
   public Volume setQuota(ThinId id, @Nullable Long quotaBytes) throws IOException {
-    VolumeRules.checkQuota(quotaBytes);
-    lock.lock();
-    try {
-      var before = known(id);
-      var after = update(before, volume -> volume.withQuota(quotaBytes));
-      pool.changeSettings(before.id(), state -> state.quotaBlocks = quotaBlocks(after));
-      return after;
-    } finally {
-      unlock();
-    }
-  }
-
-  private long quotaBlocks(Volume volume) {
-    var quota = volume.quotaBytes();
-    return quota == null ? Long.MAX_VALUE : quota / pool.dataBlockBytes();
+    return registry.setQuota(id, quotaBytes);
   }
 
   /// What the pool's metadata says of each volume, by name. Cheap.
   public Map<String, DeviceDetails> details() throws IOException {
     var devices = pool.devices();
-    lock.lock();
-    try {
+    try (var _ = registry.lock()) {
       var byName = HashMap.<String, DeviceDetails>newHashMap(devices.size());
       for (var device : devices) {
-        var name = names.name(device.id());
+        var name = registry.names().name(device.id());
         // One that was made or deleted between the two looks is not there.
         if (name != null) {
           byName.put(name, device);
         }
       }
       return byName;
-    } finally {
-      unlock();
     }
   }
 
@@ -1385,23 +665,7 @@ public final class Volumes implements Closeable {
   ///   meanwhile, or they have different external origins
   public void changes(String snapshot, @Nullable String since, long begin, ExtentVisitor visitor)
       throws IOException {
-    var newer = unchanging(snapshot);
-    if (since == null) {
-      try (var device = open(newer.id())) {
-        device.changes(null, begin, visitor);
-      }
-      return;
-    }
-    var older = unchanging(since);
-    if (!Objects.equals(newer.externalOrigin(), older.externalOrigin())) {
-      throw new StorageException.InvalidArgument(
-          "'%s' and '%s' have different external origins, of which nobody knows where they differ; ask for all that '%s' holds"
-              .formatted(snapshot, since, snapshot));
-    }
-    try (var device = open(newer.id());
-        var other = open(older.id())) {
-      device.changes(other, begin, visitor);
-    }
+    comparer.changes(snapshot, since, begin, visitor);
   }
 
   /// Visits, in ascending order, the ranges that a snapshot still maps as it did when its thin
@@ -1410,19 +674,7 @@ public final class Volumes implements Closeable {
   ///
   /// @throws StorageException.InvalidArgument if it is not a snapshot
   public void inherited(String snapshot, ExtentVisitor visitor) throws IOException {
-    try (var device = open(unchanging(snapshot).id())) {
-      device.inherited(visitor);
-    }
-  }
-
-  private Volume unchanging(String name) throws StorageException {
-    var volume = get(name);
-    if (!volume.isSnapshot()) {
-      throw new StorageException.InvalidArgument(
-          "'%s' is no snapshot, and may change while it is compared; take a snapshot of it"
-              .formatted(name));
-    }
-    return volume;
+    comparer.inherited(snapshot, visitor);
   }
 
   /// Gives back whole data blocks that hold only zeroes. Returns the bytes unmapped.
@@ -1447,25 +699,7 @@ public final class Volumes implements Closeable {
 
   /// Opens the volume with this id, as [#open(String)].
   public ThinDevice open(ThinId id) throws IOException {
-    lock.lock();
-    try {
-      var volume = known(id);
-      if (catalogue.entry(volume.id()) == null && pool.status().mode() == PoolMode.WRITE) {
-        update(volume, UnaryOperator.identity());
-      }
-      var device =
-          pool.openDevice(
-              volume.id(), volume.sizeBytes(), volume.isSnapshot(), externalOrigin(volume));
-      pool.changeSettings(volume.id(), state -> state.quotaBlocks = quotaBlocks(volume));
-      return device;
-    } finally {
-      unlock();
-    }
-  }
-
-  private @Nullable BlockDevice externalOrigin(Volume volume) throws IOException {
-    var path = volume.externalOrigin();
-    return path == null ? null : externalOrigins.open(path, catalogue.foreignOwner());
+    return registry.open(id);
   }
 
   // Tools
