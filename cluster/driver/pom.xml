@@ -38,7 +38,7 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>pools</artifactId>
+      <artifactId>storage</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>

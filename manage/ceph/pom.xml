@@ -26,10 +26,6 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>pools</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
       <artifactId>copies</artifactId>
       <scope>test</scope>
     </dependency>

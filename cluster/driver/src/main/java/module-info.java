@@ -7,7 +7,6 @@ module io.lumeo.cluster.driver {
   requires transitive io.lumeo.cluster.network;
   requires io.lumeo.cluster.gateway;
   requires io.lumeo.nbd;
-  requires io.lumeo.pools;
   requires transitive io.lumeo.cluster.backup;
   requires static transitive org.jspecify;
 

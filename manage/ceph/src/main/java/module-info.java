@@ -5,7 +5,6 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.ceph {
   requires transitive io.lumeo.commands;
   requires transitive io.lumeo.storage;
-  requires io.lumeo.pools;
   requires static transitive org.jspecify;
 
   exports io.lumeo.ceph;

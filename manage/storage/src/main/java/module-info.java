@@ -3,7 +3,7 @@ import org.jspecify.annotations.NullMarked;
 /// The storage model shared by all drivers.
 @NullMarked
 module io.lumeo.storage {
-  requires io.lumeo.block;
+  requires transitive io.lumeo.block;
   requires tools.jackson.core;
   requires transitive io.lumeo.problem;
   requires transitive io.lumeo.format;

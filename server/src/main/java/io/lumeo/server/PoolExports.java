@@ -6,8 +6,8 @@ import io.lumeo.nbd.Export;
 import io.lumeo.nbd.ExportInfo;
 import io.lumeo.nbd.Exports;
 import io.lumeo.nbd.MetadataContext;
-import io.lumeo.pools.PoolParts;
 import io.lumeo.pools.Serving;
+import io.lumeo.storage.BlockDeviceParts;
 import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.thin.ThinId;
@@ -74,8 +74,8 @@ public final class PoolExports implements Exports {
   }
 
   private Volume find(String name) throws StorageException {
-    if (name.startsWith(PoolParts.INCOMPLETE_EXPORT_PREFIX)) {
-      var copy = volumes.get(name.substring(PoolParts.INCOMPLETE_EXPORT_PREFIX.length()));
+    if (name.startsWith(BlockDeviceParts.INCOMPLETE_EXPORT_PREFIX)) {
+      var copy = volumes.get(name.substring(BlockDeviceParts.INCOMPLETE_EXPORT_PREFIX.length()));
       if (OwnTags.isArriving(copy.tags())) {
         return copy;
       }

@@ -2,8 +2,8 @@ package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
-import java.io.Closeable;
 import io.lumeo.problem.RemedyAction;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -187,7 +187,8 @@ final class VolumeRegistry implements Closeable {
   Volume known(ThinId id) throws StorageException {
     if (!names.contains(id)) {
       throw new StorageException.NotFound(
-          "thin device %s was deleted meanwhile".formatted(id), RemedyAction.LIST_VOLUMES.of().withInstruction("'{command}' shows what there is"));
+          "thin device %s was deleted meanwhile".formatted(id),
+          RemedyAction.LIST_VOLUMES.of().withInstruction("'{command}' shows what there is"));
     }
     return volume(id);
   }

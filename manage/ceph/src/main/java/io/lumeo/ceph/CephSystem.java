@@ -1,11 +1,11 @@
 package io.lumeo.ceph;
 
-import io.lumeo.pools.PoolInspections;
-import io.lumeo.pools.PoolParts;
 import io.lumeo.storage.Advisor;
+import io.lumeo.storage.BlockDeviceParts;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangeLocks;
 import io.lumeo.storage.CheckResult;
+import io.lumeo.storage.CloneInspector;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.Extent;
@@ -322,7 +322,7 @@ final class CephSystem implements StorageSystem {
   public VolumeParts open(String volume, List<Extent> parts, boolean writable)
       throws StorageFailure {
     var item = item(volume);
-    PoolParts.checkAccess(item.name(), item.tags(), writable);
+    BlockDeviceParts.checkAccess(item.name(), item.tags(), writable);
     return new ImageParts(client, exports, item, parts, writable);
   }
 
@@ -331,8 +331,8 @@ final class CephSystem implements StorageSystem {
     return inspections().inspect(request, progress);
   }
 
-  private PoolInspections inspections() {
-    return new PoolInspections(
+  private CloneInspector inspections() {
+    return new CloneInspector(
         this,
         (inspection, clone, request, progress) ->
             clones.lookInto(inspection, item(clone.uuid()), request, progress),
@@ -471,7 +471,7 @@ final class CephSystem implements StorageSystem {
 
   @Override
   public Outcome finish(UnfinishedPlan plan, Progress progress) throws StorageFailure {
-    if (PoolInspections.isLeftover(plan) && journal.unfinished(plan.plan().id()).isEmpty()) {
+    if (CloneInspector.isLeftover(plan) && journal.unfinished(plan.plan().id()).isEmpty()) {
       return inspections().removeLeftover(plan);
     }
     return resume(plan, progress, PlanExecution::finish);

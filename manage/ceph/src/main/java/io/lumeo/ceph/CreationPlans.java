@@ -1,7 +1,7 @@
 package io.lumeo.ceph;
 
-import io.lumeo.pools.PoolInspections;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.CloneInspector;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
@@ -141,7 +141,7 @@ record CreationPlans(Drafting draft, Witness witness) {
     if (isQuota(change.quotaBytes())) {
       throw unsupportedAttribute();
     }
-    if (!PoolInspections.isOfInspection(change)) {
+    if (!CloneInspector.isOfInspection(change)) {
       OwnTags.checkOfNew(change.tags());
     }
     var source = draft.usable(change.source());
@@ -149,7 +149,7 @@ record CreationPlans(Drafting draft, Witness witness) {
         draft.newLabel(
             change.name(), OwnTags.withInherited(change.tags(), source.tags()), source.uuid());
     label.tags().add(OwnTags.CLONE);
-    if (PoolInspections.isOfInspection(change)) {
+    if (CloneInspector.isOfInspection(change)) {
       label.tags().add(draft.inspectorTag());
     }
     var path = draft.temporaryName();

@@ -18,6 +18,7 @@ import io.lumeo.storage.Change.SetSelfExtension;
 import io.lumeo.storage.Change.SetTags;
 import io.lumeo.storage.Change.Trim;
 import io.lumeo.storage.Change.WithFileSystem;
+import io.lumeo.storage.CloneInspector;
 import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.PlanId;
@@ -242,7 +243,7 @@ final class PoolPlanner {
   }
 
   private PoolDrafting createClone(CreateClone change) throws StorageFailure {
-    boolean isOfInspection = PoolInspections.isOfInspection(change);
+    boolean isOfInspection = CloneInspector.isOfInspection(change);
     if (!isOfInspection) {
       PoolGuards.tagsOfNew(change.tags());
     }

@@ -2,6 +2,7 @@ package io.lumeo.pools;
 
 import io.lumeo.storage.Difference;
 import io.lumeo.storage.Draft;
+import io.lumeo.storage.IoFailures;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.PlanId;
@@ -84,7 +85,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
     try {
       now = PoolState.readNamed(names, pool, clock.instant());
     } catch (IOException e) {
-      throw PoolFailures.of("look at the pool after the change was made", e);
+      throw IoFailures.of("look at the pool after the change was made", e);
     }
   }
 
@@ -93,7 +94,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
     try {
       now = PoolState.read(pool, clock.instant());
     } catch (IOException e) {
-      throw PoolFailures.of("look at the pool", e);
+      throw IoFailures.of("look at the pool", e);
     }
   }
 
@@ -139,7 +140,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
         said.add("%s given back by '%s'".formatted(Words.bytes(freed), trim.name()));
       }
     } catch (IOException e) {
-      afterComplaint(step, PoolFailures.of(step.title(), e), advice);
+      afterComplaint(step, IoFailures.of(step.title(), e), advice);
     }
   }
 

@@ -3,14 +3,17 @@ package io.lumeo.pools;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.BlockDeviceParts;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.CloneInspector;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.IoFailures;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Plan;
@@ -191,7 +194,7 @@ public final class PoolSystem implements StorageSystem {
       } catch (StorageException.NotFound _) {
         // It was deleted since it was listed, and is left out.
       } catch (IOException e) {
-        throw PoolFailures.of(what, e);
+        throw IoFailures.of(what, e);
       }
     }
     return bytes;
@@ -224,7 +227,7 @@ public final class PoolSystem implements StorageSystem {
                 });
         return new Delta(written, emptied);
       } catch (IOException e) {
-        throw PoolFailures.of("tell what '%s' holds".formatted(newer), e);
+        throw IoFailures.of("tell what '%s' holds".formatted(newer), e);
       }
     });
   }
@@ -256,14 +259,15 @@ public final class PoolSystem implements StorageSystem {
       var use = connections.open();
       try {
         var found = PoolGuards.volume(look(use.pool()), volume);
-        PoolParts.checkAccess(found.name(), found.tags(), writable);
-        return new PoolParts(found.name(), use.pool().volumes().open(found.id()), use, parts);
+        BlockDeviceParts.checkAccess(found.name(), found.tags(), writable);
+        return new BlockDeviceParts(
+            found.name(), use.pool().volumes().open(found.id()), use, parts);
       } catch (IOException | StorageFailure | RuntimeException e) {
         use.close();
         throw e;
       }
     } catch (IOException e) {
-      throw PoolFailures.of("open a volume of " + name, e);
+      throw IoFailures.of("open a volume of " + name, e);
     }
   }
 
@@ -277,7 +281,7 @@ public final class PoolSystem implements StorageSystem {
       lastLook = state;
       return state;
     } catch (IOException e) {
-      throw PoolFailures.of("look at the pool", e);
+      throw IoFailures.of("look at the pool", e);
     }
   }
 
@@ -303,7 +307,7 @@ public final class PoolSystem implements StorageSystem {
       }
       return state;
     } catch (IOException e) {
-      throw PoolFailures.of("look at the pool", e);
+      throw IoFailures.of("look at the pool", e);
     }
   }
 
@@ -317,7 +321,7 @@ public final class PoolSystem implements StorageSystem {
     try (var use = connections.open()) {
       return work.with(use.pool());
     } catch (IOException e) {
-      throw PoolFailures.of("reach the pool of " + name, e);
+      throw IoFailures.of("reach the pool of " + name, e);
     }
   }
 
@@ -442,7 +446,7 @@ public final class PoolSystem implements StorageSystem {
   public Outcome finish(UnfinishedPlan unfinished, Progress progress) throws StorageFailure {
     var plan = unfinished.plan();
     checkOurs(plan);
-    return PoolInspections.isLeftover(unfinished)
+    return CloneInspector.isLeftover(unfinished)
         ? inspections().removeLeftover(unfinished)
         : settle(unfinished, progress, PlanExecution::finish);
   }
@@ -489,21 +493,21 @@ public final class PoolSystem implements StorageSystem {
 
   /// Inspections by this host and under these locks, whose clones the server of the same pool makes
   /// and `devices` opens.
-  public PoolInspections inspectionsThrough(StorageSystem server, Devices devices) {
+  public CloneInspector inspectionsThrough(StorageSystem server, Devices devices) {
     return inspections(server, viewer(devices));
   }
 
-  private PoolInspections.Viewer viewer(Devices devices) {
+  private CloneInspector.Viewer viewer(Devices devices) {
     return (inspection, clone, request, progress) -> {
       try (var device = devices.open(clone.name())) {
         return host.inspect(inspection, device, request, progress);
       } catch (IOException e) {
-        throw PoolFailures.of("reach the pool of " + name, e);
+        throw IoFailures.of("reach the pool of " + name, e);
       }
     };
   }
 
-  private PoolInspections inspections() {
+  private CloneInspector inspections() {
     return inspections(
         this,
         (inspection, clone, request, progress) ->
@@ -511,8 +515,8 @@ public final class PoolSystem implements StorageSystem {
                 viewer(pool.volumes()::open).lookInto(inspection, clone, request, progress)));
   }
 
-  private PoolInspections inspections(StorageSystem pool, PoolInspections.Viewer viewer) {
-    return new PoolInspections(
+  private CloneInspector inspections(StorageSystem pool, CloneInspector.Viewer viewer) {
+    return new CloneInspector(
         pool, viewer, host::removeLeftover, locks, () -> PlanId.at(clock.instant(), random));
   }
 }

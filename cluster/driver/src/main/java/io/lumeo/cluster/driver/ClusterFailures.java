@@ -1,8 +1,8 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.pools.PoolFailures;
 import io.lumeo.problem.Remedy;
+import io.lumeo.storage.IoFailures;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 
@@ -13,7 +13,7 @@ final class ClusterFailures {
   /// @param what could not be done: `take snapshot 'day'`
   static StorageFailure of(String what, IOException failure) {
     if (!(failure instanceof ClusterException known)) {
-      return PoolFailures.of(what, failure);
+      return IoFailures.of(what, failure);
     }
     var text = "could not %s: %s".formatted(what, known.problem().detail());
     var remedies = known.problem().remedies().toArray(Remedy[]::new);

@@ -3,13 +3,13 @@ package io.lumeo.cluster.driver;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.VolumeInfo;
-import io.lumeo.pools.PoolInspections;
-import io.lumeo.pools.PoolParts;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Advisor;
+import io.lumeo.storage.BlockDeviceParts;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangeLocks;
 import io.lumeo.storage.CheckResult;
+import io.lumeo.storage.CloneInspector;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.Inspection;
@@ -211,7 +211,7 @@ final class ClusterSystem implements StorageSystem {
   public VolumeParts open(String volume, List<Extent> parts, boolean writable)
       throws StorageFailure {
     var found = volume(volume);
-    PoolParts.checkAccess(found.name(), found.tags(), writable);
+    BlockDeviceParts.checkAccess(found.name(), found.tags(), writable);
     return content.open(found, parts);
   }
 
@@ -227,9 +227,9 @@ final class ClusterSystem implements StorageSystem {
     return inspections().inspect(request, progress);
   }
 
-  private PoolInspections inspections() {
+  private CloneInspector inspections() {
     var inspector = Objects.requireNonNullElse(host, VolumeInspector.NONE);
-    return new PoolInspections(
+    return new CloneInspector(
         this,
         (inspection, clone, request, progress) ->
             content.serve(

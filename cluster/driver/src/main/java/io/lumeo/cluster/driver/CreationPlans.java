@@ -2,8 +2,8 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.cluster.protocol.VolumeInfo;
-import io.lumeo.pools.PoolInspections;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.CloneInspector;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
@@ -70,7 +70,7 @@ record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
     if (isQuota(change.quotaBytes())) {
       throw unsupportedAttribute();
     }
-    var isThrowAway = PoolInspections.isOfInspection(change);
+    var isThrowAway = CloneInspector.isOfInspection(change);
     if (!isThrowAway) {
       OwnTags.checkOfNew(change.tags());
     }

@@ -5,7 +5,7 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.cluster.protocol.VolumeInfo;
 import io.lumeo.nbd.PrivateServer;
-import io.lumeo.pools.PoolParts;
+import io.lumeo.storage.BlockDeviceParts;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.Progress;
@@ -65,7 +65,7 @@ record VolumeContent(Masters masters) {
   VolumeParts open(VolumeInfo volume, List<Extent> parts) throws StorageFailure {
     var gateway = PrivateGateway.start(masters);
     try {
-      return new PoolParts(volume.name(), gateway.open(volume.uuid()), gateway, parts);
+      return new BlockDeviceParts(volume.name(), gateway.open(volume.uuid()), gateway, parts);
     } catch (IOException e) {
       gateway.close();
       throw ClusterFailures.of("open '%s'".formatted(volume.name()), e);

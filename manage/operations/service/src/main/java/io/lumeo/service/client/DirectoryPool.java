@@ -3,12 +3,12 @@ package io.lumeo.service.client;
 import io.lumeo.block.StorageException;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
-import io.lumeo.pools.PoolFailures;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Turn;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.IoFailures;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Progress;
@@ -116,7 +116,7 @@ public final class DirectoryPool extends ForwardingSystem {
       var server = kept;
       return server.isPresent() ? server : lookForServer();
     } catch (IOException e) {
-      throw PoolFailures.of("reach the pool of " + name(), e);
+      throw IoFailures.of("reach the pool of " + name(), e);
     }
   }
 

@@ -1,11 +1,11 @@
 package io.lumeo.service.client;
 
+import io.lumeo.storage.IoFailures;
+import io.lumeo.storage.CloneInspector;
+import io.lumeo.storage.BlockDeviceParts;
 import static io.lumeo.service.client.ServerClient.SYSTEM;
 import static io.lumeo.service.client.ServerClient.encode;
 
-import io.lumeo.pools.PoolFailures;
-import io.lumeo.pools.PoolInspections;
-import io.lumeo.pools.PoolParts;
 import io.lumeo.service.client.DriverBodies.Details;
 import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
 import io.lumeo.service.client.DriverBodies.UsageRequest;
@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param name the caller's name for it; the server may have another
 record RemoteSystem(
-    String name, ServerClient server, Function<StorageSystem, PoolInspections> inspections)
+    String name, ServerClient server, Function<StorageSystem, CloneInspector> inspections)
     implements StorageSystem {
   private static final String PLANS = SYSTEM + "/plans";
 
@@ -188,12 +188,12 @@ record RemoteSystem(
                 new StorageFailure.NotFound(
                     "there is no volume %s in the pool; look at the inventory"
                         .formatted(Words.printable(volume))));
-    PoolParts.checkAccess(found.name(), found.tags(), writable);
-    var prefix = OwnTags.isArriving(found.tags()) ? PoolParts.INCOMPLETE_EXPORT_PREFIX : "";
+    BlockDeviceParts.checkAccess(found.name(), found.tags(), writable);
+    var prefix = OwnTags.isArriving(found.tags()) ? BlockDeviceParts.INCOMPLETE_EXPORT_PREFIX : "";
     try {
-      return new PoolParts(found.name(), server.open(prefix + found.name()), () -> {}, parts);
+      return new BlockDeviceParts(found.name(), server.open(prefix + found.name()), () -> {}, parts);
     } catch (IOException e) {
-      throw PoolFailures.of("open a volume of " + name, e);
+      throw IoFailures.of("open a volume of " + name, e);
     }
   }
 
@@ -239,14 +239,14 @@ record RemoteSystem(
   public List<UnfinishedPlan> unfinished() throws StorageFailure {
     var begun =
         server.get(PLANS, UnfinishedPlans.class).unfinished().stream()
-            .filter(half -> !PoolInspections.isLeftover(half))
+            .filter(half -> !CloneInspector.isLeftover(half))
             .map(half -> new UnfinishedPlan(named(half.plan()), half.begunAt(), half.stepsDone()));
     return Stream.concat(begun, inspections.apply(this).leftovers().stream()).toList();
   }
 
   @Override
   public Outcome finish(UnfinishedPlan half, Progress progress) throws StorageFailure {
-    return PoolInspections.isLeftover(half)
+    return CloneInspector.isLeftover(half)
         ? inspections.apply(this).removeLeftover(half)
         : run(half.plan(), "finish", progress);
   }

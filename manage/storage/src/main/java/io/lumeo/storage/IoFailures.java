@@ -1,9 +1,8 @@
-package io.lumeo.pools;
+package io.lumeo.storage;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.ProblemSource;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
 import io.lumeo.storage.StorageFailure.Cancelled;
 import io.lumeo.storage.StorageFailure.CommandFailed;
@@ -14,9 +13,9 @@ import io.lumeo.storage.StorageFailure.Unsupported;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 
-/// What a pool's failures are to whoever looks after storage: the one place that maps them.
-public final class PoolFailures {
-  private PoolFailures() {}
+/// Maps the exceptions of block devices and pools to [StorageFailure]s.
+public final class IoFailures {
+  private IoFailures() {}
 
   /// The failure of a system that an exception of the engine is.
   ///

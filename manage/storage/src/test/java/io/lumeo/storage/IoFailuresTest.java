@@ -1,17 +1,16 @@
-package io.lumeo.pools;
+package io.lumeo.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import org.junit.jupiter.api.Test;
 
 /// Each failure of a pool's is one of the model's.
-class PoolFailuresTest {
+class IoFailuresTest {
   private static void check(IOException failure, Class<? extends StorageFailure> type) {
-    var mapped = PoolFailures.of("look", failure);
+    var mapped = IoFailures.of("look", failure);
     assertThat(mapped).isInstanceOf(type).hasMessageStartingWith("could not look: ");
   }
 

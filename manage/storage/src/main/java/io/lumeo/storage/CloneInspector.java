@@ -1,18 +1,5 @@
-package io.lumeo.pools;
+package io.lumeo.storage;
 
-import io.lumeo.storage.Change;
-import io.lumeo.storage.ChangeLocks;
-import io.lumeo.storage.Inspection;
-import io.lumeo.storage.InspectionRequest;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Plan;
-import io.lumeo.storage.PlanId;
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.UnfinishedPlan;
-import io.lumeo.storage.Volume;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +12,7 @@ import java.util.function.Supplier;
 ///
 /// An inspection has the id of the plan that made its clone, and holds a lock of that name. So a
 /// clone without a lock is one that nobody looks into any more.
-public final class PoolInspections {
+public final class CloneInspector {
   private static final String WHAT = "a snapshot";
   private static final String PREFIX = "lumeo-verify-";
 
@@ -50,7 +37,7 @@ public final class PoolInspections {
   }
 
   /// Inspections of any system that can clone and purge.
-  public PoolInspections(
+  public CloneInspector(
       StorageSystem system,
       Viewer viewer,
       Cleanup cleanup,

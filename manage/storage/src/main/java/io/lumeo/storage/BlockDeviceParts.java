@@ -1,12 +1,7 @@
-package io.lumeo.pools;
+package io.lumeo.storage;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.storage.Extent;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.RunDigest;
-import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.VolumeParts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -14,10 +9,9 @@ import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
 
-/// Parts of a volume of a pool. The pool stays open, or its server connected, until they are
-/// closed. Sums are computed here: what a server has is read from there for them, which is no way
-/// as long as both are on one machine.
-public final class PoolParts implements VolumeParts {
+/// Ranges of a volume that is open as a [BlockDevice]. Checksums are computed in this process. Not
+/// thread-safe.
+public final class BlockDeviceParts implements VolumeParts {
   /// Precedes the name of an incomplete copy in the NBD export name under which the copying process
   /// reaches it. The plain name is refused. No volume name contains a slash.
   public static final String INCOMPLETE_EXPORT_PREFIX = "incomplete/";
@@ -31,7 +25,7 @@ public final class PoolParts implements VolumeParts {
 
   /// @param volume its name, for messages
   /// @param pool what the volume is open in; closed after it
-  public PoolParts(String volume, BlockDevice device, Closeable pool, List<Extent> parts) {
+  public BlockDeviceParts(String volume, BlockDevice device, Closeable pool, List<Extent> parts) {
     this.volume = volume;
     this.device = device;
     this.pool = pool;
@@ -143,6 +137,6 @@ public final class PoolParts implements VolumeParts {
   }
 
   private StorageFailure failed(String what, IOException failure) {
-    return PoolFailures.of("%s '%s'".formatted(what, volume), failure);
+    return IoFailures.of("%s '%s'".formatted(what, volume), failure);
   }
 }
