@@ -180,6 +180,7 @@ export interface Volume extends StorageObject {
   isReadOnly: boolean;
   isIncompleteCopy: boolean;
   isDivergedCopy: boolean;
+  storedName: string;
   pool: string;
   poolUuid: string;
   origin: string | null;

@@ -173,7 +173,7 @@ function Member({ descent: { volume, children }, current }: { descent: Descent<L
 function Access({ volume, system }: Of & { system: System }) {
   const { t } = useWords();
   const address = addressOf(system, volume);
-  const served = useResource<Export[]>(system.served ? at(system.name, 'exports') : null).data?.find(({ name }) => name === volume.name);
+  const served = useResource<Export[]>(system.served ? at(system.name, 'exports') : null).data?.find(({ name }) => name === volume.storedName);
   const endpoint = served?.tcpUri ?? volume.address;
   return (
     <Section title={t.volumes.access}>

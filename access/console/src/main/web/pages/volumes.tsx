@@ -71,13 +71,19 @@ interface VolumesProps {
 export function Volumes({ volumes, isSnapshots = false, isPart = false }: VolumesProps) {
   const { t } = useWords();
   const poolSizes = new Map(useStorage('pools').data?.map(({ uuid, sizeBytes }) => [uuid, sizeBytes]));
+  const counts = new Map<string, number>();
+  for (const { name } of volumes) {
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+  }
+  // Narrow screens hide the origin, which tells snapshots of one name apart.
+  const nameOf = ({ name, path }: Volume): string => (counts.get(name) === 1 ? name : path.slice(path.lastIndexOf('/') + 1));
   const whereOf = (each: Located<Volume>): string => `${each.system}:${each.pool}`;
   const columns: (Column<Located<Volume>> | false)[] = [
     { key: 'state', title: t.state, show: (each) => <Status of={each} />, by: byStatus },
     {
       key: 'name',
       title: t.name,
-      show: (each) => (kindOf(each) === each.kind ? each.name : `${each.name} (${t.held[kindOf(each)]})`),
+      show: (each) => (kindOf(each) === each.kind ? nameOf(each) : `${nameOf(each)} (${t.held[kindOf(each)]})`),
       by: (each) => each.name,
     },
     isSnapshots && { key: 'origin', title: t.origin, show: (each) => each.origin ?? '–', by: (each) => each.origin ?? '', isExtra: true },

@@ -6,10 +6,11 @@ import io.lumeo.nbd.Export;
 import io.lumeo.nbd.ExportInfo;
 import io.lumeo.nbd.Exports;
 import io.lumeo.nbd.MetadataContext;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.Serving;
-import io.lumeo.storage.BlockDeviceParts;
 import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.VolumeRef;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.Volume;
 import io.lumeo.thin.Volumes;
@@ -24,8 +25,8 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The volumes of a pool as NBD exports, by their names. What is made while the server runs is
-/// exported from that moment.
+/// The volumes of a pool as NBD exports, by their [ExportNames]. What is made while the server runs
+/// is exported from that moment.
 ///
 /// Snapshots are served, read-only, to those who ask for them by name, and are not in the list: a
 /// pool has many, and a client that takes the first export must get a volume. What is in the trash
@@ -73,18 +74,30 @@ public final class PoolExports implements Exports {
     }
   }
 
-  private Volume find(String name) throws StorageException {
-    if (name.startsWith(BlockDeviceParts.INCOMPLETE_EXPORT_PREFIX)) {
-      var copy = volumes.get(name.substring(BlockDeviceParts.INCOMPLETE_EXPORT_PREFIX.length()));
+  private Volume find(String name) throws IOException {
+    if (name.startsWith(OpenPool.INCOMPLETE_EXPORT_PREFIX)) {
+      var copy = volumes.get(name.substring(OpenPool.INCOMPLETE_EXPORT_PREFIX.length()));
       if (OwnTags.isArriving(copy.tags())) {
         return copy;
       }
     }
-    var volume = volumes.get(name.isEmpty() ? onlyVolume() : name);
+    var volume = volumes.get(name.isEmpty() ? onlyVolume() : storedName(name));
     if (OwnTags.isArriving(volume.tags())) {
       throw new StorageException.NotFound(IncompleteCopies.refusal(name));
     }
     return volume;
+  }
+
+  /// A volume is found without listing the pool. An unknown name is returned as it is.
+  private String storedName(String export) throws IOException {
+    try {
+      if (isListed(volumes.get(export))) {
+        return export;
+      }
+    } catch (StorageException.NotFound _) {
+      // It may still be the name of a snapshot, or a uuid.
+    }
+    return OpenPool.exportNames(volumes).find(export).map(VolumeRef::storedName).orElse(export);
   }
 
   /// Whether a volume is offered to clients that do not name one.
@@ -173,8 +186,13 @@ public final class PoolExports implements Exports {
   /// Null if there is no such snapshot, or the two cannot be compared.
   private @Nullable MetadataContext changes(String snapshot, String since) throws IOException {
     try {
-      volumes.changes(snapshot, since, 0, (_, _, _) -> false);
-      return new ChangesSince(volumes, snapshot, since);
+      var base =
+          OpenPool.exportNames(volumes)
+              .findSibling(volumes.uuid(volumes.get(snapshot)), since)
+              .map(VolumeRef::storedName)
+              .orElse(since);
+      volumes.changes(snapshot, base, 0, (_, _, _) -> false);
+      return new ChangesSince(volumes, snapshot, base);
     } catch (StorageException.NotFound | StorageException.InvalidArgument _) {
       return null; // which tells the client that there is none of that name
     }

@@ -216,10 +216,12 @@ final class ServedPool implements Closeable {
   }
 
   private ExportView view(Volume volume, List<String> clients, IoView io) {
+    // A snapshot's name alone may be ambiguous.
+    var export = volume.isSnapshot() ? volumes.uuid(volume) : volume.name();
     return new ExportView(
         volume.name(),
-        socketUri(volume.name()).orElse(null),
-        tcpUri(volume.name()).orElse(null),
+        socketUri(export).orElse(null),
+        tcpUri(export).orElse(null),
         volume.sizeBytes(),
         volume.isSnapshot() || volumes.options().readOnly(),
         clients.size(),

@@ -608,7 +608,7 @@ class CommandsTest {
           volume rename none v          | 3 | none on /
           clone none c                  | 3 | none on /
           snapshot rollback none        | 3 | there is no snapshot none
-          snapshot rollback none --to s | 3 | there is no snapshot s
+          snapshot rollback none --to s | 3 | there is no volume none
           pool create --block-size 65K  | 2 | 64 KiB to 1 GiB in steps of 64 KiB
           pool set --read-only perhaps  | 3 | perhaps
           volume list --catalogue names | 2 | give both --meta and --data

@@ -5,7 +5,6 @@ import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.Sha256;
 import io.lumeo.storage.StorageFailure;
@@ -219,13 +218,7 @@ public final class SnapshotUpload {
   private Manifest manifest(String name, Collection<Chunk> chunks, String index)
       throws StorageFailure {
     var origin = SnapshotCopier.originOf(snapshot);
-    var volume =
-        inventory
-            .volume(origin)
-            .map(Volume::name)
-            .or(() ->
-                OwnTags.copiedFromIn(snapshot.tags()).map(from -> from.replaceAll(".*[:/]", "")))
-            .orElse(snapshot.name());
+    var volume = SnapshotCopier.volumeName(inventory, snapshot);
     return new Manifest(
         Manifest.FORMAT,
         Manifest.safe(volume),

@@ -389,7 +389,7 @@ final class CephSystem implements StorageSystem {
   private Draft<Step> draft(
       Change change, PlanId id, OsdMap map, List<Listing> listings, Witness witness)
       throws StorageFailure {
-    var drafting = new Drafting(id, client, locks.inspectorTag(), listings);
+    var drafting = new CephPlanBuilder(id, client, witness, locks.inspectorTag(), listings);
     new Planner(drafting, witness).plan(change);
     return drafting.finish(name, change, map.epoch());
   }

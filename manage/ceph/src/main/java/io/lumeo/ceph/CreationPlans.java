@@ -3,6 +3,7 @@ package io.lumeo.ceph;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.CloneInspector;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.PlanBuilder;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
@@ -16,15 +17,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Plans that make something: images, snapshots, clones, and copies from other systems.
-record CreationPlans(Drafting draft, Witness witness) {
+record CreationPlans(CephPlanBuilder draft, Witness witness) {
   void volume(Change.CreateVolume change) throws StorageFailure {
     if (change.keyFile() != null
         || change.externalOrigin() != null
         || isQuota(change.quotaBytes())) {
       throw unsupportedAttribute();
     }
-    OwnTags.checkOfNew(change.tags());
-    var label = draft.newLabel(change.name(), change.tags(), null);
+
+    var label = draft.newLabel(draft.newVolume(change.name(), change.tags()));
     var path = draft.temporaryName();
     create(path, change.name(), change.sizeBytes());
     draft.publish(path, change.name(), label);
@@ -37,7 +38,7 @@ record CreationPlans(Drafting draft, Witness witness) {
           "%s is shown only for the data of images; make the volume in the pool that has their names"
               .formatted(pool.name()));
     }
-    Drafting.checkSize(sizeBytes);
+    PlanBuilder.checkSize(sizeBytes);
     var size = Words.bytes(sizeBytes);
     draft.make(
         "make volume '%s' of %s".formatted(name, size),
@@ -49,7 +50,7 @@ record CreationPlans(Drafting draft, Witness witness) {
   /// A snapshot that a plan is to take.
   ///
   /// @param there the plan from the namespace of the image
-  private record Wanted(Drafting there, Item image, String path, String name, Label label) {
+  private record Wanted(CephPlanBuilder there, Item image, String path, String name, Label label) {
     Step.Target target() {
       return there.target(path);
     }
@@ -62,7 +63,7 @@ record CreationPlans(Drafting draft, Witness witness) {
         throw new Unsupported(
             "the snapshots of Ceph are thin and need no store; leave the store's size out");
       }
-      OwnTags.checkOfNew(change.tags());
+
       var there = draft.at(change.volume());
       var image = there.writable(change.volume());
       all.add(
@@ -71,10 +72,7 @@ record CreationPlans(Drafting draft, Witness witness) {
               image,
               temporarySnapshot(image),
               change.name(),
-              there.newLabel(
-                  change.name(),
-                  OwnTags.withInherited(change.tags(), image.tags()),
-                  image.uuid())));
+              there.newLabel(there.newSnapshot(image.uuid(), change.name(), change.tags()))));
       draft.expect("a snapshot '%s' of '%s'", change.name(), image.name());
     }
     if (changes.stream().anyMatch(change -> !change.readOnly())) {
@@ -141,14 +139,9 @@ record CreationPlans(Drafting draft, Witness witness) {
     if (isQuota(change.quotaBytes())) {
       throw unsupportedAttribute();
     }
-    if (!CloneInspector.isOfInspection(change)) {
-      OwnTags.checkOfNew(change.tags());
-    }
+
     var source = draft.usable(change.source());
-    var label =
-        draft.newLabel(
-            change.name(), OwnTags.withInherited(change.tags(), source.tags()), source.uuid());
-    label.tags().add(OwnTags.CLONE);
+    var label = draft.newLabel(draft.newClone(change));
     if (CloneInspector.isOfInspection(change)) {
       label.tags().add(draft.inspectorTag());
     }
@@ -170,7 +163,7 @@ record CreationPlans(Drafting draft, Witness witness) {
               List.of(draft.target(bridge)),
               "",
               "",
-              Drafting.removal(draft.client(), from),
+              CephPlanBuilder.removal(draft.client(), from),
               List.of()));
     }
     draft.expect("a writable clone '%s' of '%s'", change.name(), source.name());
@@ -195,27 +188,21 @@ record CreationPlans(Drafting draft, Witness witness) {
   /// The copies of one volume are the snapshots of one hidden image, which receives the next. Only
   /// if that no longer is what the base is does a clone of the base take its place.
   void beginCopy(Change.BeginCopy change) throws StorageFailure {
-    OwnTags.checkOfNew(change.tags());
-    var made = draft.newLabel(change.name(), change.tags(), change.origin());
+
+    var made = draft.newLabel(draft.newCopy(change));
     var label = new Label(made.tags(), made.uuid(), change.name(), made.createdAt(), false);
-    label
-        .tags()
-        .addAll(List.of(OwnTags.copy(change.snapshot()), OwnTags.created(change.createdAt())));
+
     var path = "lumeo-copies-" + draft.id().brief();
     if (change.base() == null) {
-      label.tags().add(OwnTags.arriving(null));
+
       create(path, change.name(), change.sizeBytes());
       draft.labelNew(path, change.name(), label);
       return;
     }
     var base = draft.usable(change.base());
-    if (!base.isSnapshot()) {
-      throw new Refused(
-          "'%s' is no whole copy of a snapshot, so nothing can be built on it"
-              .formatted(base.name()));
-    }
+
     var copied = OwnTags.copiedIn(base.tags());
-    label.tags().add(OwnTags.arriving(copied.orElse(base.uuid())));
+
     var image = draft.listing().imageOf(base);
     if (copied.isPresent() && Listing.isHidden(image) && witness.isImageStill(base)) {
       draft.label(image, label);
@@ -243,7 +230,7 @@ record CreationPlans(Drafting draft, Witness witness) {
       draft.label(image, image.label().withTags(tags));
       return;
     }
-    draft.claim(image.name(), image);
+
     var path = temporarySnapshot(image);
     take(image, path, image.name());
     draft.publish(

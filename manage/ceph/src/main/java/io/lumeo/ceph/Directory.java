@@ -12,7 +12,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /// Remembers where each volume was last seen, so that a change reads only its own images: listing a
 /// namespace opens all of them. A place is only a hint. What is read there must have the uuid, or
@@ -28,21 +27,14 @@ final class Directory {
   private record Entries(Namespace namespace, Map<String, Place> places) {}
 
   /// @param path as [Item#path]; empty if `rbd` does not find it by that
-  /// @param label its [Label#name]
-  private record Place(String path, @Nullable String label) {
+  private record Place(String path) {
     static Place of(Item item) {
-      return item.isFoundByPath()
-          ? new Place(item.path(), item.label().name())
-          : new Place("", null);
-    }
-
-    String name() {
-      return label == null ? path.substring(path.indexOf('@') + 1) : label;
+      return new Place(item.isFoundByPath() ? item.path() : "");
     }
 
     Place renamed(String from, String to) {
       return path.equals(from) || path.startsWith(from + "@")
-          ? new Place(to + path.substring(from.length()), label)
+          ? new Place(to + path.substring(from.length()))
           : this;
     }
   }
@@ -137,7 +129,7 @@ final class Directory {
     if (label.hidden()) {
       places.values().removeIf(it -> it.path().equals(path));
     } else if (label.uuid() != null) {
-      places.put(label.uuid(), new Place(path, label.name()));
+      places.put(label.uuid(), new Place(path));
     }
   }
 
@@ -162,7 +154,7 @@ final class Directory {
   /// @param read the images of which more is known now
   private synchronized boolean hasName(Namespace namespace, String name, Set<String> read) {
     return placesOf(namespace.uuid()).values().stream()
-        .anyMatch(it -> it.name().equals(name) && !read.contains(Item.imageIn(it.path())));
+        .anyMatch(it -> it.path().equals(name) && !read.contains(name));
   }
 
   private Map<String, Place> placesOf(String namespace) {

@@ -1,6 +1,8 @@
 package io.lumeo.ceph;
 
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.VolumeRef;
 import io.lumeo.storage.Words;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param all every image, each before its snapshots
 /// @param warnings one line each
 /// @param unreadable the names of the images that `rbd` could not open
-/// @param isNameBeside whether an image that was not read, or its snapshot, was last seen with a
-///   name
+/// @param isNameBeside whether an image that was not read was last seen with a name
 record Listing(
     Namespace namespace,
     List<Item> all,
@@ -62,12 +63,26 @@ record Listing(
     return namespace.uuid().equals(uuid) || find(uuid).isPresent();
   }
 
-  /// Whether anything but `owner` is called so.
-  boolean hasName(String name, @Nullable Item owner) {
-    return isNameBeside.test(name)
-        || all.stream()
-            .anyMatch(
-                it -> it.name().equals(name) && !it.equals(owner) && !it.image().inCephsTrash());
+  /// The snapshot of the volume `owner` with this name; the image, if `owner` is null.
+  Optional<VolumeRef> findByName(String name, @Nullable String owner) {
+    if (owner == null && isNameBeside.test(name)) {
+      return Optional.of(new VolumeRef("", name, false, null, Set.of()));
+    }
+    return all.stream()
+        .filter(item -> item.name().equals(name) && !item.image().inCephsTrash())
+        .map(this::ref)
+        .filter(volume -> Objects.equals(volume.owner(), owner))
+        .findFirst();
+  }
+
+  VolumeRef ref(Item item) {
+    var tags = item.tags();
+    return new VolumeRef(
+        item.uuid(),
+        item.name(),
+        item.isSnapshot(),
+        OwnTags.originIn(tags).orElse(item.isSnapshot() ? imageOf(item).uuid() : null),
+        tags);
   }
 
   /// Whether that image or snapshot may be there although it is not listed.

@@ -1,11 +1,10 @@
 package io.lumeo.ceph;
 
 import io.lumeo.storage.Change;
-import io.lumeo.storage.IncompleteCopies;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.TrashPlanner;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.Words;
 import java.util.List;
@@ -14,7 +13,7 @@ import java.util.stream.Stream;
 
 /// Plans one change. The same listing, change and plan id give the same steps, so a plan is checked
 /// before it is applied by making it again.
-record Planner(Drafting draft, Witness witness) {
+record Planner(CephPlanBuilder draft, Witness witness) {
   /// The uuids of all that a change is about. The first says in which namespace it is made.
   ///
   /// @throws Unsupported if Ceph has no such change
@@ -59,13 +58,10 @@ record Planner(Drafting draft, Witness witness) {
 
   void plan(Change change) throws StorageFailure {
     VolumeOption.checkNone(change);
-    for (var uuid : IncompleteCopies.usedBy(change)) {
-      var used = draft.at(uuid).listing().get(uuid);
-      IncompleteCopies.check(used.name(), used.tags());
-    }
+    draft.checkNoIncompleteCopy(change);
     var creation = new CreationPlans(draft, witness);
     var sizes = new SizePlans(draft, witness);
-    var trash = new TrashPlans(draft, witness);
+    var trash = new TrashPlanner<>(draft);
     switch (change) {
       case Change.CreateVolume c -> creation.volume(c);
       case Change.CreateSnapshot c -> creation.snapshots(List.of(c));
@@ -80,8 +76,8 @@ record Planner(Drafting draft, Witness witness) {
       case Change.ExtendPoolData c -> sizes.raiseQuota(c);
       case Change.Trim c -> sizes.trim(c);
       case Change.RollBack c -> rollBack(c, creation, trash);
-      case Change.Rename c -> rename(c);
-      case Change.SetTags c -> setTags(c);
+      case Change.Rename c -> draft.rename(c);
+      case Change.SetTags c -> draft.setTags(c);
       case Change.Trash c -> trash.trash(c);
       case Change.RestoreFromTrash c -> trash.restore(c);
       case Change.Purge c -> trash.purge(c);
@@ -92,7 +88,7 @@ record Planner(Drafting draft, Witness witness) {
     }
   }
 
-  private void rollBack(Change.RollBack change, CreationPlans creation, TrashPlans trash)
+  private void rollBack(Change.RollBack change, CreationPlans creation, TrashPlanner<?> trash)
       throws StorageFailure {
     var volume = draft.writable(change.volume());
     var snapshot = draft.usable(change.snapshot());
@@ -124,63 +120,6 @@ record Planner(Drafting draft, Witness witness) {
     }
     if (!change.keepSnapshot()) {
       trash.delete(new Change.Delete(snapshot.uuid()));
-    }
-  }
-
-  private void rename(Change.Rename change) throws StorageFailure {
-    var volume = draft.touch(change.volume());
-    if (volume.name().equals(change.newName())) {
-      draft.note("'%s' is called so already", volume.name());
-      return;
-    }
-    OwnTags.checkNotInTrash(volume.tags());
-    if (witness.mapping(volume).isPresent()) {
-      witness.checkIdle(volume); // its device would keep the old name
-    }
-    draft.claim(change.newName(), null);
-    draft.relabel(volume, change.newName(), volume.label().tags());
-    draft.expect("'%s' is called '%s'", volume.name(), change.newName());
-    draft.note("clients that are connected stay so; who connects anew uses the new name");
-  }
-
-  private void setTags(Change.SetTags change) throws StorageFailure {
-    var volume = draft.touch(change.volume());
-    OwnTags.checkNotReserved(change.add());
-    OwnTags.checkNotReserved(change.remove());
-    Drafting.checkTags(change.add());
-    var tags = volume.tags();
-    tags.removeAll(change.remove());
-    tags.addAll(change.add());
-    if (tags.equals(volume.tags())) {
-      draft.note("the tags of '%s' are so already", volume.name());
-      return;
-    }
-    var own = new TreeSet<>(volume.label().tags());
-    own.removeAll(change.remove());
-    own.addAll(change.add());
-    if (volume.isSnapshot()) {
-      own.remove(Item.PROTECTED);
-    }
-    if (!own.equals(volume.label().tags())) {
-      draft.label(volume, volume.label().withTags(own));
-    }
-    boolean protect = tags.contains(Item.PROTECTED);
-    if (volume.isSnapshot() && protect != volume.tags().contains(Item.PROTECTED)) {
-      draft.step(
-          "change the protection of '%s'".formatted(volume.name()),
-          Step.Action.PROTECT,
-          volume,
-          protect,
-          draft.client().rbd("snap", protect ? "protect" : "unprotect", volume.spec()));
-    }
-    var holder = OwnTags.holderIn(change.add());
-    var former = OwnTags.holderIn(change.remove());
-    if (holder.isPresent()) {
-      draft.expect("'%s' is held by %s", volume.name(), holder.get());
-    } else if (former.isPresent()) {
-      draft.expect("'%s' is released by %s", volume.name(), former.get());
-    } else {
-      draft.expect("'%s' has %s", volume.name(), OwnTags.inWords(tags));
     }
   }
 }

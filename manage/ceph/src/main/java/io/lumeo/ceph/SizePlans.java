@@ -1,6 +1,7 @@
 package io.lumeo.ceph;
 
 import io.lumeo.storage.Change;
+import io.lumeo.storage.PlanBuilder;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.Unsupported;
@@ -9,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Plans that change how large an image, its file system or its pool is, or what it takes.
-record SizePlans(Drafting draft, Witness witness) {
+record SizePlans(CephPlanBuilder draft, Witness witness) {
   void extend(Change.ExtendVolume change) throws StorageFailure {
     var volume = draft.writable(change.volume());
     var from = Words.bytes(volume.sizeBytes());
@@ -23,7 +24,7 @@ record SizePlans(Drafting draft, Witness witness) {
       draft.note("'%s' is as large as that already", volume.name());
       return;
     }
-    Drafting.checkSize(change.sizeBytes());
+    PlanBuilder.checkSize(change.sizeBytes());
     draft.step(
         "extend '%s' to %s".formatted(volume.name(), to),
         Step.Action.EXTEND,
@@ -88,7 +89,7 @@ record SizePlans(Drafting draft, Witness witness) {
 
   void shrink(Change.ShrinkVolume change) throws StorageFailure {
     var volume = draft.writable(change.volume());
-    Drafting.checkSize(change.sizeBytes());
+    PlanBuilder.checkSize(change.sizeBytes());
     if (change.sizeBytes() >= volume.sizeBytes()) {
       draft.note("'%s' is no larger than that already", volume.name());
       return;

@@ -89,7 +89,7 @@ class CephPlansTest {
   void whatCannotBeIsRefusedBeforeAnythingRuns() throws StorageFailure {
     var other = ceph.create(pool, "other");
     expectRefused(
-        new Change.CreateVolume(pool, "monday", SIZE, tags()), AlreadyExists.class, "already");
+        new Change.CreateVolume(pool, "db", SIZE, tags()), AlreadyExists.class, "already");
     expectRefused(
         new Change.CreateVolume(pool, "a/b", SIZE, tags()),
         InvalidArgument.class,

@@ -1,7 +1,6 @@
 package io.lumeo.ceph;
 
 import static io.lumeo.ceph.Client.SIZE;
-import static io.lumeo.ceph.Client.snapshotOf;
 import static io.lumeo.ceph.Client.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -106,12 +105,14 @@ class ManyImagesTest {
   @Test
   void aNameIsTakenForAsLongAsAnotherImageHasIt() throws StorageFailure {
     var pool = ceph.pool("rbd");
-    var log = ceph.create(pool, "log");
-    ceph.snapshot(ceph.create(pool, "db"), "monday");
-    assertThatThrownBy(() -> ceph.system().plan(snapshotOf(log, "monday")))
-        .isInstanceOf(AlreadyExists.class);
+    var log = ceph.create(pool, "old");
+    ceph.create(pool, "log");
+    ceph.create(pool, "db");
+    var rename = new Change.Rename(log, "log");
+    assertThatThrownBy(() -> ceph.system().plan(rename)).isInstanceOf(AlreadyExists.class);
 
-    ceph.rbd("snap", "rm", "rbd/db@monday");
+    ceph.rbd("rm", "rbd/log");
+    ceph.apply(rename);
     ceph.snapshot(log, "monday");
 
     ceph.rbd("create", "--size", "512B", "rbd/unseen");

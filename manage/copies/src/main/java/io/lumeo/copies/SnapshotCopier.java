@@ -168,6 +168,16 @@ public final class SnapshotCopier {
     return origin == null ? snapshot.uuid() : origin;
   }
 
+  /// `photos` in the name `photos@monday` of a snapshot's copies; the snapshot's own name if its
+  /// volume is unknown.
+  public static String volumeName(Inventory inventory, Volume snapshot) {
+    return inventory
+        .volume(originOf(snapshot))
+        .map(volume -> OwnTags.trashedNameIn(volume.tags()).orElse(volume.name()))
+        .or(() -> OwnTags.copiedVolumeIn(snapshot.tags()))
+        .orElse(snapshot.name());
+  }
+
   private static NotFound gone(StorageSystem system, String uuid) {
     return new NotFound(
         "there is no %s on %s any more; look again"

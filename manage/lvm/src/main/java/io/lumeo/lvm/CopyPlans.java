@@ -3,29 +3,27 @@ package io.lumeo.lvm;
 import io.lumeo.storage.Change.BeginCopy;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.PlanBuilder.Naming;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedSet;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /// Plans copies of snapshots from other systems. Each copy is its own thin volume that starts as a
 /// snapshot of the previous copy, so complete copies are never rewritten and an interrupted one
 /// damages no other.
-record CopyPlans(PlanContext context, PlanBuilder builder) {
+record CopyPlans(PlanContext context, LvmPlanBuilder builder) {
   Draft<Step> begin(BeginCopy change) throws StorageFailure {
     var pool = context.volume(change.pool());
     Guards.isAPool(pool);
     Guards.poolAdmits(context, pool);
     zeroesNewBlocks(pool);
-    Guards.snapshotNameIsFree(context, change.name());
-    Names.checkTagsOfNew(change.tags());
+    var copy = builder.newCopy(change);
     builder.backUp();
     var base = change.base();
-    return base == null ? empty(change, pool) : onBase(change, base);
+    return base == null ? empty(change, copy, pool) : onBase(change, copy, base);
   }
 
   /// Only the snapshot's mapped ranges are written. Without zeroing, the rest of a new block would
@@ -38,50 +36,34 @@ record CopyPlans(PlanContext context, PlanBuilder builder) {
     }
   }
 
-  private Draft<Step> empty(BeginCopy change, VolumeRow pool) {
+  private Draft<Step> empty(BeginCopy change, Naming copy, VolumeRow pool) {
     long bytes = context.extents(change.sizeBytes()) * context.extentBytes();
-    var arguments = new ArrayList<>(List.of("-T", "-V", bytes + "b", "-n", change.name()));
+    var arguments = new ArrayList<>(List.of("-T", "-V", bytes + "b", "-n", copy.storedName()));
     arguments.addAll(SnapshotPlans.skippedAtBoot(true));
-    arguments.addAll(SnapshotPlans.tagsOf(context, tagsOf(change, null), change.origin()));
+    arguments.addAll(SnapshotPlans.tagsOf(context, copy.tags()));
     arguments.add(pool.fullName());
     return builder
-        .step(VolumePlans.creation(context, change.name(), Condition.Kind.THIN, arguments))
-        .expect("an empty thin volume %s of %s", context.in(change.name()), Words.bytes(bytes))
+        .step(VolumePlans.creation(context, copy.storedName(), Condition.Kind.THIN, arguments))
+        .expect("an empty thin volume %s of %s", context.in(copy.storedName()), Words.bytes(bytes))
         .build();
   }
 
-  private Draft<Step> onBase(BeginCopy change, String uuid) throws StorageFailure {
+  private Draft<Step> onBase(BeginCopy change, Naming copy, String uuid) throws StorageFailure {
     var base = context.volume(uuid);
     Guards.visible(base);
     Guards.settled(base);
     var copied = OwnTags.copiedIn(base.tags());
-    if ((copied.isEmpty() && !(base.isThinSnapshot() && base.readOnly()))
-        || !base.poolUuid().equals(change.pool())) {
+    if ((copied.isEmpty() && !base.readOnly()) || !base.poolUuid().equals(change.pool())) {
       throw new Refused(
           "%s is no whole copy of a snapshot in that pool, so nothing can be built on it"
               .formatted(base.fullName()));
     }
     return builder
         .touching(base)
-        .step(
-            SnapshotPlans.thinSnapshot(
-                context,
-                base.name(),
-                change.origin(),
-                change.name(),
-                true,
-                false,
-                tagsOf(change, copied.orElse(uuid))))
-        .expect("a thin volume %s that begins as %s", context.in(change.name()), base.fullName())
+        .step(SnapshotPlans.thinSnapshot(context, base.name(), copy, true, false))
+        .expect(
+            "a thin volume %s that begins as %s", context.in(copy.storedName()), base.fullName())
         .build();
-  }
-
-  private static SortedSet<String> tagsOf(BeginCopy change, @Nullable String base) {
-    var tags = new TreeSet<>(change.tags());
-    tags.add(OwnTags.arriving(base));
-    tags.add(OwnTags.copy(change.snapshot()));
-    tags.add(OwnTags.created(change.createdAt()));
-    return tags;
   }
 
   /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.

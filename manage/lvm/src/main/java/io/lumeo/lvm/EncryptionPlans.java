@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// A key is a file on the host, read there by `cryptsetup`. Lumeo knows only its path and stores
 /// that in a volume tag, since growth and inspections need the key. Snapshots and clones share the
 /// header, and so the tag.
-record EncryptionPlans(PlanContext context, PlanBuilder builder) {
+record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
   static final String TOOL = "cryptsetup";
 
   /// The LUKS2 header, which reduces the usable size.

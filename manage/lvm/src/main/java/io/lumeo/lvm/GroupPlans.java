@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.TreeSet;
 
 /// Plans for whole volume groups.
-record GroupPlans(PlanContext context, PlanBuilder builder) {
+record GroupPlans(PlanContext context, LvmPlanBuilder builder) {
   Draft<Step> addDevices(AddDevices change) throws StorageFailure {
     if (!change.pool().equals(context.groupUuid())) {
       throw new Refused("devices are added to a volume group, not to a pool inside it");
@@ -85,8 +85,8 @@ record GroupPlans(PlanContext context, PlanBuilder builder) {
             .sorted()
             .toList();
     return builder
-        .precondition("no volume of %s is active", context.groupName())
-        .precondition("nothing has been made or extended since the backup")
+        .require("no volume of %s is active", context.groupName())
+        .require("nothing has been made or extended since the backup")
         .backUp()
         .step(
             Step.of(

@@ -18,7 +18,7 @@ import java.util.Set;
 ///
 /// Growth takes two steps, and a crash may come between them: a volume larger than its file system
 /// is unfinished, not an error. An encrypted volume takes a third, for its dm-crypt mapping.
-record GrowthPlans(PlanContext context, PlanBuilder builder) {
+record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
   private static final Set<String> EXT = Set.of("ext2", "ext3", "ext4");
 
   Draft<Step> extend(ExtendVolume change) throws StorageFailure {

@@ -144,15 +144,6 @@ final class Guards {
     nameIsFree(context, name, LvmNameRules.LONGEST_SNAPSHOT_DEVICE_NAME);
   }
 
-  /// The same for another name of a volume that exists.
-  static void newNameIsFree(PlanContext context, VolumeRow volume, String name) throws Refused {
-    if (volume.isThin() || volume.isClassicSnapshot()) {
-      snapshotNameIsFree(context, name);
-    } else {
-      nameIsFree(context, name);
-    }
-  }
-
   private static void nameIsFree(PlanContext context, String name, int longest) throws Refused {
     Names.checkVolume(context.groupName(), name, longest);
     if (context.group().volume(name).isPresent()) {

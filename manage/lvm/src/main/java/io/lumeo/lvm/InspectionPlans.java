@@ -5,7 +5,6 @@ import io.lumeo.storage.Draft;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
-import java.util.List;
 import java.util.TreeSet;
 
 /// Plans the temporary clone of an inspection. Its tag lets a leftover clone be found and removed.
@@ -21,20 +20,15 @@ final class InspectionPlans {
   static Draft<Step> cloneOf(String system, PlanContext context, VolumeRow snapshot)
       throws StorageFailure {
     var name = cloneName(context.id());
-    Guards.snapshotNameIsFree(context, name);
+
     Guards.poolAdmitsSnapshotOf(context, snapshot);
     var change = new CreateClone(snapshot.uuid(), name, true, new TreeSet<>());
-    return new PlanBuilder(system, context, change)
+    var builder = new LvmPlanBuilder(system, context, change);
+    var naming = builder.newClone(change);
+    naming.tags().add(OwnTags.VERIFY);
+    return builder
         .backUp()
-        .step(
-            SnapshotPlans.thinSnapshot(
-                context,
-                snapshot.name(),
-                snapshot.uuid(),
-                name,
-                true,
-                false,
-                List.of(OwnTags.CLONE, OwnTags.VERIFY)))
+        .step(SnapshotPlans.thinSnapshot(context, snapshot.name(), naming, true, false))
         .expect("a clone of %s to look into", snapshot.fullName())
         .build();
   }

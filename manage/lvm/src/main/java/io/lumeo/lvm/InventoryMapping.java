@@ -34,7 +34,7 @@ record InventoryMapping(HostState state) {
         if (volume.isThinPool() && !volume.hidden()) {
           pools.add(pool(volume, group));
         } else if (isShown(volume)) {
-          volumes.add(volume(volume, group));
+          volumes.add(volume(volume, group).resolveAlias());
         }
       }
       for (var device : group.devices()) {

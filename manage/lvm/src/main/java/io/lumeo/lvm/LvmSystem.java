@@ -580,8 +580,8 @@ public final class LvmSystem implements StorageSystem {
         if (left) {
           var context =
               new PlanContext(state, PlanInputs.NONE, rules, new PlanId(run.get()), group);
-          var builder = new PlanBuilder(name, context, new Change.Purge(volume.uuid()));
-          drafts.add(new TrashPlans(context, builder).removal(volume));
+          var builder = new LvmPlanBuilder(name, context, new Change.Purge(volume.uuid()));
+          drafts.add(builder.removal(volume).build());
         }
       }
     }

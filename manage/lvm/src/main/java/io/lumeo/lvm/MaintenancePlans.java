@@ -7,7 +7,7 @@ import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
 
 /// Plans for routine maintenance. Each step may be repeated, and none touches data.
-record MaintenancePlans(PlanContext context, PlanBuilder builder) {
+record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
   Draft<Step> plan(Change.Maintain change) throws StorageFailure {
     return switch (change.task()) {
       case BACKUP -> backUp();

@@ -1,9 +1,7 @@
 package io.lumeo.lvm;
 
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
-import java.util.Collection;
 import java.util.regex.Pattern;
 
 /// Validates volume names, tags and paths, after lvm(8) and its sources. It refuses what LVM would
@@ -22,25 +20,11 @@ final class Names {
 
   private Names() {}
 
-  /// Checks tags to add or remove: valid for LVM, and not reserved by Lumeo.
-  static void checkTags(Collection<String> tags) throws Refused {
-    checkForm(tags);
-    OwnTags.checkNotReserved(tags);
-  }
-
-  /// Checks the tags of a new volume, which may include the managed tag.
-  static void checkTagsOfNew(Collection<String> tags) throws Refused {
-    checkForm(tags);
-    OwnTags.checkOfNew(tags);
-  }
-
-  private static void checkForm(Collection<String> tags) throws Refused {
-    for (var tag : tags) {
-      if (tag.length() > LONGEST_TAG || !TAG.matcher(tag).matches()) {
-        throw new Refused(
-            "'%s' cannot be a tag: LVM takes letters, digits and _+.-/=!:#&, at most %d of them"
-                .formatted(Words.printable(tag), LONGEST_TAG));
-      }
+  static void checkTag(String tag) throws Refused {
+    if (tag.length() > LONGEST_TAG || !TAG.matcher(tag).matches()) {
+      throw new Refused(
+          "'%s' cannot be a tag: LVM takes letters, digits and _+.-/=!:#&, at most %d of them"
+              .formatted(Words.printable(tag), LONGEST_TAG));
     }
   }
 

@@ -2,10 +2,10 @@ package io.lumeo.lvm;
 
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Draft;
-import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.TrashPlanner;
 import io.lumeo.storage.VolumeOption;
 import java.util.Optional;
 import java.util.Set;
@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 /// give the same steps, so a plan is validated before its first step by replanning.
 ///
 /// Who plans what: [SnapshotPlans], [CopyPlans], [RollBackPlans], [VolumePlans], [EncryptionPlans],
-/// [GrowthPlans], [PoolPlans], [GroupPlans], [MaintenancePlans], [TrashPlans].
+/// [GrowthPlans], [PoolPlans], [GroupPlans], [MaintenancePlans], [TrashPlanner].
 record Planner(String system, DriverRules rules) {
   Draft<Step> plan(HostState host, PlanInputs inputs, Change change, PlanId id)
       throws StorageFailure {
     var context = context(host, inputs, target(change), id);
-    var builder = new PlanBuilder(system, context, change);
+    var builder = new LvmPlanBuilder(system, context, change);
     var snapshots = new SnapshotPlans(context, builder);
     var volumes = new VolumePlans(context, builder);
     var copies = new CopyPlans(context, builder);
@@ -28,10 +28,9 @@ record Planner(String system, DriverRules rules) {
     var growth = new GrowthPlans(context, builder);
     var pools = new PoolPlans(context, builder);
     var groups = new GroupPlans(context, builder);
-    var trash = new TrashPlans(context, builder);
-    for (var uuid : IncompleteCopies.usedBy(change)) {
-      var used = host.report().volume(uuid).orElseThrow(() -> PlanContext.noVolume(uuid));
-      IncompleteCopies.check(used.fullName(), used.tags());
+    var trash = new TrashPlanner<>(builder);
+    if (!(change instanceof Change.CreateSnapshots)) { // unsupported, and may span groups
+      builder.checkNoIncompleteCopy(change);
     }
     VolumeOption.checkNone(change);
     return switch (change) {
@@ -51,8 +50,8 @@ record Planner(String system, DriverRules rules) {
       case Change.Activate c -> volumes.activate(c);
       case Change.Unlock c -> encryption.unlock(c);
       case Change.Lock c -> encryption.lock(c);
-      case Change.Rename c -> volumes.rename(c);
-      case Change.SetTags c -> volumes.setTags(c);
+      case Change.Rename c -> builder.rename(c).build();
+      case Change.SetTags c -> builder.setTags(c).build();
       case Change.ExtendVolume c -> growth.extend(c);
       case Change.GrowFileSystem c -> growth.growFileSystem(c);
       case Change.Trim c -> growth.trim(c);
@@ -66,10 +65,10 @@ record Planner(String system, DriverRules rules) {
       case Change.AddDevices c -> groups.addDevices(c);
       case Change.RestoreGroupMetadata c -> groups.restoreMetadata(c);
       case Change.Maintain c -> new MaintenancePlans(context, builder).plan(c);
-      case Change.Trash c -> trash.trash(c);
-      case Change.RestoreFromTrash c -> trash.restore(c);
-      case Change.Purge c -> trash.purge(c);
-      case Change.Delete c -> trash.delete(c);
+      case Change.Trash c -> trash.trash(c).build();
+      case Change.RestoreFromTrash c -> trash.restore(c).build();
+      case Change.Purge c -> trash.purge(c).build();
+      case Change.Delete c -> trash.delete(c).build();
       case Change.CreateSnapshots _ ->
           throw new Unsupported(
               "LVM cannot take several snapshots at one instant; take them one by one");

@@ -20,7 +20,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Plans for thin pools: data, metadata and its repair spare, options and autoextend.
-record PoolPlans(PlanContext context, PlanBuilder builder) {
+record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
   /// LVM's estimate of metadata per chunk.
   private static final long METADATA_BYTES_PER_CHUNK = 64;
 
@@ -42,7 +42,7 @@ record PoolPlans(PlanContext context, PlanBuilder builder) {
 
   Draft<Step> create(CreateThinPool change) throws StorageFailure {
     Guards.nameIsFree(context, change.name());
-    Names.checkTagsOfNew(change.tags());
+
     if (change.dataBytes() <= 0) {
       throw new Refused("a pool is larger than nothing");
     }
@@ -99,14 +99,15 @@ record PoolPlans(PlanContext context, PlanBuilder builder) {
     return context.extents(bytes);
   }
 
-  private void whole(CreateThinPool change, long data, long metadata, long chunk) {
+  private void whole(CreateThinPool change, long data, long metadata, long chunk)
+      throws StorageFailure {
     var arguments =
         new ArrayList<>(List.of("-y", "--type", "thin-pool", "-l", Long.toString(data)));
     arguments.addAll(List.of("--poolmetadatasize", metadata * context.extentBytes() + "b"));
     arguments.addAll(List.of("-c", chunk + "b"));
     arguments.addAll(profileOptions(change.profile()));
     arguments.addAll(List.of("-n", change.name()));
-    arguments.addAll(SnapshotPlans.tagsOf(context, change.tags(), null));
+    arguments.addAll(SnapshotPlans.tagsOf(context, builder.newTags(change.tags())));
     arguments.add(context.groupName());
     arguments.addAll(change.dataDevices());
     var title = "make the thin pool %s".formatted(context.in(change.name()));
@@ -120,7 +121,7 @@ record PoolPlans(PlanContext context, PlanBuilder builder) {
   /// LVM takes one list of devices for a pool. To have data and metadata on devices of their own,
   /// both are made as volumes first and then made into a pool.
   private void fromParts(CreateThinPool change, long data, long metadata, long chunk)
-      throws Refused {
+      throws StorageFailure {
     var metadataName = "lumeo-meta-" + context.id().brief();
     Guards.nameIsFree(context, metadataName);
     builder
@@ -131,7 +132,7 @@ record PoolPlans(PlanContext context, PlanBuilder builder) {
     arguments.addAll(List.of("--poolmetadata", context.in(metadataName)));
     arguments.addAll(profileOptions(change.profile()));
     arguments.add(pool);
-    var tags = new ArrayList<>(SnapshotPlans.tagsOf(context, change.tags(), null));
+    var tags = new ArrayList<>(SnapshotPlans.tagsOf(context, builder.newTags(change.tags())));
     tags.add(pool);
     builder
         .step(
@@ -149,9 +150,10 @@ record PoolPlans(PlanContext context, PlanBuilder builder) {
                 context.made(change.name(), Kind.POOL)));
   }
 
-  private Step part(CreateThinPool change, String name, long extents, List<String> devices) {
+  private Step part(CreateThinPool change, String name, long extents, List<String> devices)
+      throws StorageFailure {
     var arguments = new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", name));
-    arguments.addAll(SnapshotPlans.tagsOf(context, change.tags(), null));
+    arguments.addAll(SnapshotPlans.tagsOf(context, builder.newTags(change.tags())));
     arguments.add(context.groupName());
     arguments.addAll(devices);
     return VolumePlans.creation(context, name, Kind.THICK, arguments);

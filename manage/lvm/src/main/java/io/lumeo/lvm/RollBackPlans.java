@@ -18,7 +18,7 @@ import java.util.TreeSet;
 /// the snapshot, which takes over its name, tags and [identity][VolumeIdentities]. A merge is used
 /// where it is possible and does more: it needs no free space, and can wait for a volume that is in
 /// use.
-record RollBackPlans(PlanContext context, PlanBuilder builder) {
+record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
   private static final String MERGING_NAME = "lumeo-merge-";
   private static final String REPLACEMENT_NAME = "lumeo-rollback-";
 
@@ -41,7 +41,7 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
     Guards.poolAllowsDeletionOf(context, volume);
     Guards.notInUse(snapshot);
     if (!change.keepSnapshot()) {
-      OwnTags.checkNotHeld(snapshot.fullName(), snapshot.tags());
+      builder.checkNotHeld(snapshot.uuid());
     }
     builder.touching(volume).backUp();
     if (change.safetySnapshot() != null) {
@@ -58,7 +58,7 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
       replace(volume, snapshot);
       if (!change.keepSnapshot()) {
         checkNoDependents(snapshot);
-        builder.step(TrashPlans.removing(snapshot));
+        builder.step(VolumePlans.removing(snapshot));
       }
     }
     return builder.expect("%s is what %s is now", volume.fullName(), snapshot.fullName()).build();
@@ -98,21 +98,19 @@ record RollBackPlans(PlanContext context, PlanBuilder builder) {
   }
 
   private void safety(VolumeRow volume, VolumeRow snapshot, String name) throws StorageFailure {
-    Guards.snapshotNameIsFree(context, name);
+    var naming = builder.newSnapshot(volume.uuid(), name, List.of());
     if (snapshot.isThin()) {
       Guards.poolAdmitsSnapshotOf(context, volume);
-      builder.frozenStep(
-          SnapshotPlans.thinSnapshot(
-              context, volume.name(), volume.uuid(), name, false, true, List.of()));
+      builder.frozenStep(SnapshotPlans.thinSnapshot(context, volume.name(), naming, false, true));
     } else {
       // What the merge overwrites is what the merging snapshot holds, so as much room is enough.
       long extents = context.extents(snapshot.sizeBytes());
       context.checkRoom(extents, List.of());
       SnapshotPlans.warnOfBoot(context, builder, volume);
-      builder.frozenStep(
-          SnapshotPlans.classicSnapshot(context, volume, name, extents, false, List.of()));
+      builder.frozenStep(SnapshotPlans.classicSnapshot(context, volume, naming, extents, false));
     }
-    builder.expect("%s keeps what %s holds now", context.in(name), volume.fullName());
+    builder.expect(
+        "%s keeps what %s holds now", context.in(naming.storedName()), volume.fullName());
   }
 
   /// Renames the snapshot for the merge, and puts a snapshot of it in its place.

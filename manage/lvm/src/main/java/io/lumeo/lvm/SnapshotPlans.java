@@ -7,6 +7,7 @@ import io.lumeo.storage.Change.ExtendSnapshotStore;
 import io.lumeo.storage.Change.StoreSize;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.PlanBuilder.Naming;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
@@ -14,31 +15,28 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /// Plans for snapshots and clones.
 ///
 /// They freeze only [LayeredMounts]. LVM freezes a file system directly on the origin, where an
 /// earlier manual freeze makes the snapshot fail half-built.
-record SnapshotPlans(PlanContext context, PlanBuilder builder) {
+record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
   /// More classic snapshots than that make each write of their origin a slow one.
   private static final int MANY_CLASSIC_SNAPSHOTS = 2;
 
   Draft<Step> create(CreateSnapshot change) throws StorageFailure {
     var origin = originOf(change.volume());
-    Guards.snapshotNameIsFree(context, change.name());
-    Names.checkTagsOfNew(change.tags());
+    var naming = builder.newSnapshot(origin.uuid(), change.name(), change.tags());
     if (change.store() != null) {
-      return classic(change, origin, change.store());
+      return classic(change, naming, origin, change.store());
     }
     if (!origin.isThin()) {
       throw new Refused(
           "%s is not thin, so its snapshot needs a store; give its size"
               .formatted(origin.fullName()));
     }
-    return thin(
-            origin, change.name(), change.active(), change.readOnly(), change.tags(), "snapshot")
-        .build();
+    return thin(origin, naming, change.active(), change.readOnly(), "snapshot").build();
   }
 
   private VolumeRow originOf(String uuid) throws StorageFailure {
@@ -51,27 +49,14 @@ record SnapshotPlans(PlanContext context, PlanBuilder builder) {
     return origin;
   }
 
-  private PlanBuilder thin(
-      VolumeRow source,
-      String name,
-      boolean active,
-      boolean readOnly,
-      Collection<String> tags,
-      String kind)
+  private LvmPlanBuilder thin(
+      VolumeRow source, Naming naming, boolean active, boolean readOnly, String kind)
       throws StorageFailure {
     Guards.poolAdmitsSnapshotOf(context, source);
     return builder
         .backUp()
-        .frozenStep(
-            thinSnapshot(
-                context,
-                source.name(),
-                source.uuid(),
-                name,
-                active,
-                readOnly,
-                OwnTags.withInherited(tags, source.tags())))
-        .expect("a thin %s %s of %s", kind, context.in(name), source.fullName())
+        .frozenStep(thinSnapshot(context, source.name(), naming, active, readOnly))
+        .expect("a thin %s %s of %s", kind, context.in(naming.storedName()), source.fullName())
         .expect("no data space is taken until one of the two is written to")
         .note(
             active
@@ -80,23 +65,16 @@ record SnapshotPlans(PlanContext context, PlanBuilder builder) {
   }
 
   /// The step that makes a thin snapshot of the volume that is called `sourceName` by then.
-  ///
-  /// @param originUuid what its tag is to say it came from
   static Step thinSnapshot(
-      PlanContext context,
-      String sourceName,
-      String originUuid,
-      String name,
-      boolean active,
-      boolean readOnly,
-      Collection<String> tags) {
+      PlanContext context, String sourceName, Naming naming, boolean active, boolean readOnly) {
+    var name = naming.storedName();
     var arguments = new ArrayList<>(List.of("-s"));
     arguments.addAll(skippedAtBoot(active));
     if (readOnly) {
       arguments.add("-pr");
     }
     arguments.addAll(List.of("-n", name));
-    arguments.addAll(tagsOf(context, tags, originUuid));
+    arguments.addAll(tagsOf(context, naming.tags()));
     arguments.add(context.in(sourceName));
     var title = "take the thin snapshot %s".formatted(context.in(name));
     return VolumePlans.creation(context, title, name, Condition.Kind.THIN, arguments);
@@ -110,7 +88,8 @@ record SnapshotPlans(PlanContext context, PlanBuilder builder) {
     return active ? List.of("-ky", "-K") : List.of("-ky");
   }
 
-  private Draft<Step> classic(CreateSnapshot change, VolumeRow origin, StoreSize size)
+  private Draft<Step> classic(
+      CreateSnapshot change, Naming naming, VolumeRow origin, StoreSize size)
       throws StorageFailure {
     Guards.thinTakesNoStore(origin);
     Guards.cacheTakesSnapshots(context, origin);
@@ -131,12 +110,10 @@ record SnapshotPlans(PlanContext context, PlanBuilder builder) {
       builder.note("the store holds all of the origin, so it cannot overflow");
     }
     return builder
-        .precondition("%s is free for the store of %s", context.groupName(), context.size(extents))
+        .require("%s is free for the store of %s", context.groupName(), context.size(extents))
         .backUp()
-        .frozenStep(
-            classicSnapshot(
-                context, origin, change.name(), extents, change.readOnly(), change.tags()))
-        .expect("a classic snapshot %s of %s", context.in(change.name()), origin.fullName())
+        .frozenStep(classicSnapshot(context, origin, naming, extents, change.readOnly()))
+        .expect("a classic snapshot %s of %s", context.in(naming.storedName()), origin.fullName())
         .expect(
             "%s: %d extents (%s) taken for its store",
             context.groupName(), extents, context.size(extents))
@@ -147,7 +124,7 @@ record SnapshotPlans(PlanContext context, PlanBuilder builder) {
   }
 
   /// Warns if the host could take a classic snapshot for its origin: see [BootReferences].
-  static void warnOfBoot(PlanContext context, PlanBuilder builder, VolumeRow origin) {
+  static void warnOfBoot(PlanContext context, LvmPlanBuilder builder, VolumeRow origin) {
     var reference = context.inputs().bootReference();
     if (reference != null) {
       builder.note(
@@ -158,54 +135,41 @@ record SnapshotPlans(PlanContext context, PlanBuilder builder) {
 
   /// The step that makes a classic snapshot.
   static Step classicSnapshot(
-      PlanContext context,
-      VolumeRow origin,
-      String name,
-      long extents,
-      boolean readOnly,
-      Collection<String> tags) {
+      PlanContext context, VolumeRow origin, Naming naming, long extents, boolean readOnly) {
+    var name = naming.storedName();
     var arguments = new ArrayList<>(List.of("-s", "-l", Long.toString(extents)));
     if (readOnly) {
       arguments.add("-pr");
     }
     arguments.addAll(List.of("-n", name));
-    arguments.addAll(tagsOf(context, tags, origin.uuid()));
+    arguments.addAll(tagsOf(context, naming.tags()));
     arguments.addAll(List.of("--addtag", OwnTags.sequence(context.group().group().sequence())));
     arguments.add(origin.fullName());
     var title = "take the classic snapshot %s".formatted(context.in(name));
     return VolumePlans.creation(context, title, name, Condition.Kind.CLASSIC_SNAPSHOT, arguments);
   }
 
-  /// The options that add the caller's tags and Lumeo's. A snapshot of an encrypted volume inherits
-  /// its key tag.
-  static List<String> tagsOf(
-      PlanContext context, Collection<String> tags, @Nullable String originUuid) {
+  /// The options that add these tags. A snapshot of an encrypted volume inherits its key tag.
+  static List<String> tagsOf(PlanContext context, Collection<String> tags) {
     var all = new TreeSet<>(tags);
-    all.add(OwnTags.MANAGED);
-    all.add(OwnTags.run(context.id()));
-    if (originUuid != null) {
-      all.add(OwnTags.origin(originUuid));
-      context.group().volumes().stream()
-          .filter(volume -> volume.uuid().equals(originUuid))
-          .flatMap(volume -> OwnTags.keyFileIn(volume.tags()).stream())
-          .map(OwnTags::keyFile)
-          .forEach(all::add);
-    }
-    return all.stream().flatMap(tag -> List.of("--addtag", tag).stream()).toList();
+    var origin = OwnTags.originIn(tags).orElse("");
+    context.group().volumes().stream()
+        .filter(volume -> volume.uuid().equals(origin))
+        .flatMap(volume -> OwnTags.keyFileIn(volume.tags()).stream())
+        .map(OwnTags::keyFile)
+        .forEach(all::add);
+    return all.stream().flatMap(tag -> Stream.of("--addtag", tag)).toList();
   }
 
   Draft<Step> cloneOf(CreateClone change) throws StorageFailure {
     var source = originOf(change.source());
-    Guards.snapshotNameIsFree(context, change.name());
-    Names.checkTagsOfNew(change.tags());
+    var naming = builder.newClone(change);
     if (!source.isThin()) {
       throw new Unsupported(
           "%s is not thin, so a clone would be a full copy, which Lumeo does not plan; copy it to a new volume"
               .formatted(source.fullName()));
     }
-    var tags = new TreeSet<>(change.tags());
-    tags.add(OwnTags.CLONE);
-    return thin(source, change.name(), change.active(), false, tags, "clone")
+    return thin(source, naming, change.active(), false, "clone")
         .note(
             "a file system on it has the UUID of its source; to have it at boot, give it a new UUID, then: %s",
             RemedyAction.MAINTAIN_LVM.of("autoactivate", context.in(change.name())).command())

@@ -2,8 +2,6 @@ package io.lumeo.lvm;
 
 import io.lumeo.storage.Change.Activate;
 import io.lumeo.storage.Change.CreateVolume;
-import io.lumeo.storage.Change.Rename;
-import io.lumeo.storage.Change.SetTags;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
@@ -11,19 +9,20 @@ import io.lumeo.storage.StorageFailure.Refused;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Plans that make, name, tag and activate volumes.
-record VolumePlans(PlanContext context, PlanBuilder builder) {
+/// Plans that create and activate volumes, and the steps that other plans share.
+record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
   Draft<Step> create(CreateVolume change) throws StorageFailure {
-    Guards.nameIsFree(context, change.name());
-    Names.checkTagsOfNew(change.tags());
+    var tags = builder.newVolume(change.name(), change.tags()).tags();
     if (change.sizeBytes() <= 0) {
       throw new Refused("a volume is larger than nothing");
     }
     if (change.keyFile() != null) {
       EncryptionPlans.check(context, change.sizeBytes(), change.keyFile());
+      tags.add(OwnTags.keyFile(change.keyFile()));
     }
     long extents = context.extents(change.sizeBytes());
     if (extents * context.extentBytes() != change.sizeBytes()) {
@@ -31,16 +30,17 @@ record VolumePlans(PlanContext context, PlanBuilder builder) {
     }
     builder.backUp();
     return change.pool().equals(context.groupUuid())
-        ? thick(change, extents)
-        : thin(change, extents);
+        ? thick(change, extents, tags)
+        : thin(change, extents, tags);
   }
 
-  private Draft<Step> thick(CreateVolume change, long extents) throws StorageFailure {
+  private Draft<Step> thick(CreateVolume change, long extents, Set<String> tags)
+      throws StorageFailure {
     context.checkRoom(extents, List.of());
     // -y: old signatures in the space it happens to get are nobody's and are wiped.
     var arguments =
         new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", change.name()));
-    arguments.addAll(tagsOf(change));
+    arguments.addAll(SnapshotPlans.tagsOf(context, tags));
     arguments.add(context.groupName());
     return made(change, Condition.Kind.THICK, arguments)
         .expect("a volume %s of %s", context.in(change.name()), context.size(extents))
@@ -48,14 +48,15 @@ record VolumePlans(PlanContext context, PlanBuilder builder) {
         .build();
   }
 
-  private Draft<Step> thin(CreateVolume change, long extents) throws StorageFailure {
+  private Draft<Step> thin(CreateVolume change, long extents, Set<String> tags)
+      throws StorageFailure {
     var pool = context.volume(change.pool());
     Guards.isAPool(pool);
     Guards.poolAdmits(context, pool);
     var arguments =
         new ArrayList<>(
             List.of("-T", "-V", extents * context.extentBytes() + "b", "-n", change.name()));
-    arguments.addAll(tagsOf(change));
+    arguments.addAll(SnapshotPlans.tagsOf(context, tags));
     arguments.add(pool.fullName());
     return made(change, Condition.Kind.THIN, arguments)
         .expect(
@@ -65,15 +66,7 @@ record VolumePlans(PlanContext context, PlanBuilder builder) {
         .build();
   }
 
-  private List<String> tagsOf(CreateVolume change) {
-    var tags = new TreeSet<>(change.tags());
-    if (change.keyFile() != null) {
-      tags.add(OwnTags.keyFile(change.keyFile()));
-    }
-    return SnapshotPlans.tagsOf(context, tags, null);
-  }
-
-  private PlanBuilder made(CreateVolume change, Condition.Kind kind, List<String> arguments) {
+  private LvmPlanBuilder made(CreateVolume change, Condition.Kind kind, List<String> arguments) {
     builder.step(creation(context, change.name(), kind, arguments));
     if (change.keyFile() != null) {
       new EncryptionPlans(context, builder).encrypt(change.name(), kind, change.keyFile());
@@ -208,24 +201,6 @@ record VolumePlans(PlanContext context, PlanBuilder builder) {
     return builder.step(deactivation(volume, volume.name())).build();
   }
 
-  Draft<Step> rename(Rename change) throws StorageFailure {
-    var volume = context.volume(change.volume());
-    Guards.visible(volume);
-    Guards.settled(volume);
-    builder.touching(volume);
-    if (volume.name().equals(change.newName())) {
-      return builder.alreadySo("%s is called so already".formatted(volume.fullName()));
-    }
-    Guards.newNameIsFree(context, volume, change.newName());
-    return builder
-        .backUp()
-        .step(renaming(context, volume, change.newName()))
-        .expect("%s is called %s", volume.fullName(), context.in(change.newName()))
-        .note(
-            "whatever names %s, such as fstab, must be changed too", context.device(volume.name()))
-        .build();
-  }
-
   static Step renaming(PlanContext context, VolumeRow volume, String newName) {
     return Step.of(
             "rename %s to %s".formatted(volume.fullName(), newName),
@@ -235,30 +210,6 @@ record VolumePlans(PlanContext context, PlanBuilder builder) {
             new Condition.Named(volume.uuid(), volume.name()),
             new Condition.NameFree(context.groupUuid(), newName))
         .undoneBy(LvmCommand.of("lvrename", context.groupName(), newName, volume.name()));
-  }
-
-  Draft<Step> setTags(SetTags change) throws StorageFailure {
-    var volume = context.volume(change.volume());
-    Guards.visible(volume);
-    Names.checkTags(change.add());
-    Names.checkTags(change.remove());
-    builder.touching(volume);
-    var add = new TreeSet<>(change.add());
-    add.removeAll(volume.tags());
-    var remove = new TreeSet<>(change.remove());
-    remove.retainAll(volume.tags());
-    remove.removeAll(change.add());
-    if (add.isEmpty() && remove.isEmpty()) {
-      return builder.alreadySo("the tags of %s are so already".formatted(volume.fullName()));
-    }
-    var changes = new ArrayList<String>();
-    add.forEach(tag -> changes.add("tag %s added".formatted(tag)));
-    remove.forEach(tag -> changes.add("tag %s removed".formatted(tag)));
-    return builder
-        .backUp()
-        .step(tagging(volume, volume.name(), add, remove))
-        .expect("%s: %s", volume.fullName(), String.join(", ", changes))
-        .build();
   }
 
   /// Changes tags of the volume that is called `name` by then.
@@ -280,5 +231,17 @@ record VolumePlans(PlanContext context, PlanBuilder builder) {
     add.forEach(tag -> arguments.addAll(List.of("--addtag", tag)));
     arguments.add(fullName);
     return arguments;
+  }
+
+  static Step removing(VolumeRow volume) {
+    return Step.of(
+            "remove %s for good".formatted(volume.fullName()),
+            LvmCommand.of("lvremove", "-y", volume.fullName()),
+            new Condition.Gone(volume.uuid(), volume.fullName()))
+        .requiring(
+            new Condition.Named(volume.uuid(), volume.name()),
+            new Condition.TaggedOnly(
+                volume.uuid(), volume.fullName(), new TreeSet<>(volume.tags())),
+            new Condition.NotInUse(volume.uuid(), volume.fullName()));
   }
 }

@@ -274,7 +274,7 @@ class GuardsTest {
     guard(
         "aNameIsNotTakenTwice",
         Refused.class,
-        "there is a volume vg/a already",
+        "there is a volume 'vg/a' already",
         h -> {
           h.thick("a", 1);
           return new Change.CreateVolume(SimulatedHost.GROUP_UUID, "a", 4 * MIB, none());
@@ -884,7 +884,7 @@ class GuardsTest {
     guard(
         "nothingIsRestoredOverAnother",
         Refused.class,
-        "there is a volume vg/x already",
+        "there is a volume 'vg/x' already",
         h -> {
           h.thick("x", 1);
           return new Change.RestoreFromTrash(trashed(h, OwnTags.MANAGED).uuid);

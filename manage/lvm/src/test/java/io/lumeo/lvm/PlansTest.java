@@ -166,7 +166,7 @@ class PlansTest {
     var night = host.thick("night", 1);
     system.outline();
     host.lose(night);
-    var plan = system.planFromLastLook(snapshot(data, "night"));
+    var plan = system.planFromLastLook(new Change.Rename(data.uuid, "night"));
     assertThat(system.apply(plan, Progress.none()).result()).isEqualTo(Result.DONE);
   }
 

@@ -16,6 +16,7 @@ import io.lumeo.storage.PlanJournal;
 import io.lumeo.storage.Pool.SelfExtension;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.TrashPlanner;
 import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
@@ -43,7 +44,7 @@ class PlansUnderTroubleTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
   private static final String KEY = "/etc/cryptsetup-keys.d/one.key";
   private static final String OTHER_KEY = "/etc/cryptsetup-keys.d/other.key";
-  private static final String GONE = TrashPlans.TRASH_NAME + "gone";
+  private static final String GONE = TrashPlanner.NAME_PREFIX + "gone";
 
   @TempDir Path folder;
 
@@ -277,7 +278,7 @@ class PlansUnderTroubleTest {
           .as("a part is left: " + lv.name)
           .isFalse();
       boolean trashed = OwnTags.trashedNameIn(lv.tags).isPresent();
-      assertThat(lv.name.startsWith(TrashPlans.TRASH_NAME) && !trashed)
+      assertThat(lv.name.startsWith(TrashPlanner.NAME_PREFIX) && !trashed)
           .as("in the trash without its tags: " + lv.name)
           .isFalse();
     }

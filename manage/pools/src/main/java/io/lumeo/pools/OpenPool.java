@@ -3,6 +3,7 @@ package io.lumeo.pools;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.ExportNames;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Units;
@@ -15,8 +16,10 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.math.BigInteger;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /// A pool that is open in this process: the engine's [Volumes] and the NBD server in front of them.
@@ -25,6 +28,10 @@ import java.util.Set;
 /// volume's thin id, since its name may go to another volume at any time. Not final, so that tests
 /// can make a change fail. Safe for use by several threads.
 public class OpenPool implements Closeable {
+  /// Precedes the name of an incomplete copy in the NBD export name under which the copying process
+  /// reaches it. The plain name is refused. No volume name contains a slash.
+  public static final String INCOMPLETE_EXPORT_PREFIX = "incomplete/";
+
   /// More than any screen shows; each costs a metadata block read.
   private static final int MOST_PARTS = 4096;
 
@@ -61,6 +68,14 @@ public class OpenPool implements Closeable {
   /// Volumes, clones and snapshots, by name.
   public List<Volume> list() {
     return volumes.list().stream().sorted(Comparator.comparing(Volume::name)).toList();
+  }
+
+  /// The NBD export names of a pool. Takes time in proportion to the number of volumes.
+  public static ExportNames exportNames(Volumes volumes) throws IOException {
+    var index = new PoolState.Index(volumes.list(), volumes::uuid, Map.of());
+    return new PoolState(
+            new OpenPool(volumes, Serving.NOBODY).summary(), index, List.of(), Instant.EPOCH)
+        .exportNames();
   }
 
   /// What is served over NBD; nothing when no server runs.

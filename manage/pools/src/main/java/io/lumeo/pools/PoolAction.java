@@ -1,6 +1,7 @@
 package io.lumeo.pools;
 
 import io.lumeo.storage.Change;
+import io.lumeo.storage.FlatNamespace;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.thin.Volume;
 import java.util.ArrayList;
@@ -190,7 +191,8 @@ sealed interface PoolAction {
     var words = new ArrayList<>(List.of("snapshot", "create"));
     var tags = new TreeSet<>(snapshots.getFirst().tags());
     for (var snapshot : snapshots) {
-      words.addAll(List.of(snapshot.origin(), snapshot.name()));
+      words.addAll(
+          List.of(snapshot.origin(), FlatNamespace.nameOf(snapshot.name(), snapshot.tags())));
       tags.retainAll(snapshot.tags());
     }
     return tagged(tags, words);

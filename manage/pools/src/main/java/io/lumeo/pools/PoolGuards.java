@@ -2,7 +2,6 @@ package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
@@ -12,15 +11,10 @@ import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.Volume;
-import io.lumeo.thin.Volumes;
-import java.util.Collection;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The guards of a pool: checks that refuse a change before it starts.
 final class PoolGuards {
-  /// What the catalogue takes.
-  private static final Pattern TAG = Pattern.compile("[A-Za-z0-9+_.:/=@-]{1,255}");
 
   private PoolGuards() {}
 
@@ -77,35 +71,6 @@ final class PoolGuards {
     }
   }
 
-  static void nameIsFree(PoolState state, String name) throws Refused {
-    isValid(() -> Volumes.checkNewName(name));
-    if (state.named(name).isPresent()) {
-      throw new StorageFailure.AlreadyExists(
-          "there is a volume '%s' already; choose another name".formatted(name));
-    }
-  }
-
-  static void tagsAreOurs(Collection<String> tags) throws Refused {
-    OwnTags.checkNotReserved(tags);
-    tagsHaveTheForm(tags);
-  }
-
-  /// That Lumeo made it may be said of what it is about to make.
-  static void tagsOfNew(Collection<String> tags) throws Refused {
-    OwnTags.checkOfNew(tags);
-    tagsHaveTheForm(tags);
-  }
-
-  private static void tagsHaveTheForm(Collection<String> tags) throws Refused {
-    for (var tag : tags) {
-      if (!TAG.matcher(tag).matches()) {
-        throw new InvalidArgument(
-            "'%s' cannot be a tag: a Lumeo pool takes 1 to 255 letters, digits and +_.:/=@-"
-                .formatted(Words.printable(tag)));
-      }
-    }
-  }
-
   /// A check of arguments by the engine.
   @FunctionalInterface
   interface Check {
@@ -127,14 +92,6 @@ final class PoolGuards {
           "a quota of %d bytes is not possible; give zero or more".formatted(bytes));
     }
     return bytes == null || bytes == 0 ? null : bytes;
-  }
-
-  /// A volume that is neither held nor in use.
-  static Volume removable(PoolState state, String uuid) throws StorageFailure {
-    var volume = volume(state, uuid);
-    OwnTags.checkNotHeld(volume.name(), volume.tags());
-    notInUse(state, volume);
-    return volume;
   }
 
   static void notInUse(PoolState state, Volume volume) throws Busy {

@@ -3,6 +3,7 @@ package io.lumeo.pools;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Capability;
+import io.lumeo.storage.ExportNames;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Layout;
@@ -15,8 +16,6 @@ import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.thin.DiscardMode;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -58,6 +57,9 @@ final class PoolInventory {
   /// That of every volume.
   private final Health health;
 
+  /// Built for the first address.
+  private @Nullable ExportNames exportNames;
+
   private PoolInventory(PoolState state) {
     this.state = state;
     var ofPool = state.pool().health();
@@ -70,7 +72,7 @@ final class PoolInventory {
         system,
         state.takenAt(),
         List.of(mapping.pool()),
-        state.volumes().stream().map(mapping::volume).toList(),
+        state.volumes().stream().map(mapping::volume).map(Volume::resolveAlias).toList(),
         List.of(),
         List.of());
   }
@@ -207,9 +209,10 @@ final class PoolInventory {
     if (served == null || OwnTags.isInTrash(volume.tags())) {
       return null;
     }
-    return EXPORT_NAME
-        .matcher(served)
-        .replaceFirst("$1" + URLEncoder.encode(volume.name(), StandardCharsets.UTF_8));
+    if (exportNames == null) {
+      exportNames = state.exportNames();
+    }
+    return EXPORT_NAME.matcher(served).replaceFirst("$1" + exportNames.uriPath(state.ref(volume)));
   }
 
   private Usage data(io.lumeo.thin.Volume volume) {

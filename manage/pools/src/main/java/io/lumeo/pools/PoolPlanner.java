@@ -19,13 +19,14 @@ import io.lumeo.storage.Change.SetTags;
 import io.lumeo.storage.Change.Trim;
 import io.lumeo.storage.Change.WithFileSystem;
 import io.lumeo.storage.CloneInspector;
-import io.lumeo.storage.IncompleteCopies;
+import io.lumeo.storage.FlatNamespace;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.TrashPlanner;
 import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.Words;
 import io.lumeo.thin.PoolMode;
@@ -33,10 +34,8 @@ import io.lumeo.thin.Volume;
 import io.lumeo.thin.Volumes;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// Plans one change of a Lumeo pool, as a pure function of its state. The same state, change and
@@ -47,26 +46,23 @@ final class PoolPlanner {
   private final PoolState state;
   private final PoolSummary pool;
   private final PlanId id;
-  private final PoolDrafting draft;
+  private final PoolPlanBuilder draft;
 
-  PoolPlanner(PoolState state, PlanId id) {
+  PoolPlanner(PoolState state, PlanId id, List<String> options) {
     this.state = state;
     this.pool = state.pool();
     this.id = id;
-    this.draft = new PoolDrafting(state, id);
+    this.draft = new PoolPlanBuilder(state, id, options);
   }
 
-  PoolDrafting plan(Change change) throws StorageFailure {
+  PoolPlanBuilder plan(Change change) throws StorageFailure {
     // Setting options is how a pool stops being read-only, and activating changes nothing.
     if (!(change instanceof SetPoolOptions || change instanceof Activate)) {
       PoolGuards.canBeChanged(pool);
     }
     VolumeOption.checkNone(change);
-    for (var uuid : IncompleteCopies.usedBy(change)) {
-      var used = PoolGuards.volume(state, uuid);
-      IncompleteCopies.check(used.name(), used.tags());
-    }
-    var trash = new PoolTrash(state, draft, id);
+    draft.checkNoIncompleteCopy(change);
+    var trash = new TrashPlanner<>(draft);
     return switch (change) {
       case CreateVolume c -> createVolume(c);
       case CreateSnapshot c -> createSnapshots(List.of(c));
@@ -81,8 +77,8 @@ final class PoolPlanner {
       case SetErrorIfNoSpace c -> setErrorIfNoSpace(c);
       case SetSelfExtension c -> setSelfExtension(c);
       case Activate c -> activate(c);
-      case Rename c -> rename(c);
-      case SetTags c -> setTags(c);
+      case Rename c -> draft.rename(c);
+      case SetTags c -> draft.setTags(c);
       case Change.Trash c -> trash.trash(c);
       case Change.RestoreFromTrash c -> trash.restore(c);
       case Change.Purge c -> trash.purge(c);
@@ -169,47 +165,36 @@ final class PoolPlanner {
 
   // --- what is made
 
-  private PoolDrafting createVolume(CreateVolume change) throws StorageFailure {
+  private PoolPlanBuilder createVolume(CreateVolume change) throws StorageFailure {
     if (change.keyFile() != null) {
       throw encryptsNothing();
     }
     PoolGuards.isThisPool(state, change.pool());
     PoolGuards.hasRoom(pool);
-    PoolGuards.nameIsFree(state, change.name());
-    PoolGuards.tagsOfNew(change.tags());
+    var tags = draft.newVolume(change.name(), change.tags()).tags();
     PoolGuards.isValid(() -> Volumes.checkSize(change.sizeBytes()));
     long size = change.sizeBytes();
     var name = change.name();
     return draft
         .require("no volume is called '%s'", name)
-        .create(
-            name,
-            size,
-            draft.newTags(change.tags(), null),
-            PoolGuards.quota(change.quotaBytes()),
-            change.externalOrigin())
+        .create(name, size, tags, PoolGuards.quota(change.quotaBytes()), change.externalOrigin())
         .expect("an empty volume '%s' of %s", name, Words.bytes(size))
         .expect("no data space is taken until it is written");
   }
 
-  private PoolDrafting createSnapshots(List<CreateSnapshot> changes) throws StorageFailure {
+  private PoolPlanBuilder createSnapshots(List<CreateSnapshot> changes) throws StorageFailure {
     var snapshots = new ArrayList<PoolAction.Snapshot>();
-    var names = new HashSet<String>();
+
     for (var change : changes) {
       if (change.store() != null) {
         throw hasNoClassicSnapshots();
       }
       var origin = PoolGuards.volume(state, change.volume());
-      PoolGuards.nameIsFree(state, change.name());
-      if (!names.add(change.name())) {
-        throw new StorageFailure.AlreadyExists(
-            "'%s' is asked for twice; choose another name".formatted(change.name()));
-      }
-      PoolGuards.tagsOfNew(change.tags());
+
       snapshots.add(snapshot(origin, change.name(), change.tags()));
       draft
           .touching(origin)
-          .require("no volume is called '%s'", change.name())
+          .require("no volume is called '%s'", snapshots.getLast().name())
           .expect("a snapshot '%s' of '%s'", change.name(), origin.name())
           .expect("no data space is taken until '%s' is written to", origin.name());
     }
@@ -224,39 +209,36 @@ final class PoolPlanner {
     return take(snapshots);
   }
 
-  private PoolAction.Snapshot snapshot(Volume origin, String name, Collection<String> tags) {
+  private PoolAction.Snapshot snapshot(Volume origin, String name, Collection<String> tags)
+      throws StorageFailure {
     var uuid = state.uuid(origin);
-    return new PoolAction.Snapshot(
-        uuid, origin.name(), name, draft.newTags(OwnTags.withInherited(tags, origin.tags()), uuid));
+    var naming = draft.newSnapshot(uuid, name, tags);
+    return new PoolAction.Snapshot(uuid, origin.name(), naming.storedName(), naming.tags());
   }
 
-  private PoolDrafting take(List<PoolAction.Snapshot> snapshots) {
+  private PoolPlanBuilder take(List<PoolAction.Snapshot> snapshots) {
     var action = new PoolAction.Snapshots(List.copyOf(snapshots), id.text());
     if (snapshots.size() > 1) {
       return draft.step("take %d snapshots at one instant".formatted(snapshots.size()), action);
     }
     var only = snapshots.getFirst();
     return draft.step(
-        "take snapshot '%s' of '%s'".formatted(only.name(), only.origin()),
+        "take snapshot '%s' of '%s'"
+            .formatted(FlatNamespace.nameOf(only.name(), only.tags()), only.origin()),
         action,
         new PoolAction.RemoveMade(only.name(), true, id.text()));
   }
 
-  private PoolDrafting createClone(CreateClone change) throws StorageFailure {
+  private PoolPlanBuilder createClone(CreateClone change) throws StorageFailure {
     boolean isOfInspection = CloneInspector.isOfInspection(change);
-    if (!isOfInspection) {
-      PoolGuards.tagsOfNew(change.tags());
-    }
+
     var source = PoolGuards.volume(state, change.source());
     // That of an inspection is only read, so it needs no data block.
     if (!isOfInspection || pool.status().mode() != PoolMode.OUT_OF_DATA_SPACE) {
       PoolGuards.hasRoom(pool);
     }
     PoolGuards.clockGoesOn(pool, 1);
-    PoolGuards.nameIsFree(state, change.name());
-    var tags =
-        draft.newTags(OwnTags.withInherited(change.tags(), source.tags()), state.uuid(source));
-    tags.add(OwnTags.CLONE);
+    var tags = draft.newClone(change).tags();
     if (!change.active()) {
       draft.note("a clone of a Lumeo pool can be used at once");
     }
@@ -270,7 +252,7 @@ final class PoolPlanner {
 
   // --- sizes
 
-  private PoolDrafting extendVolume(ExtendVolume change) throws StorageFailure {
+  private PoolPlanBuilder extendVolume(ExtendVolume change) throws StorageFailure {
     var volume = PoolGuards.writable(state, change.volume());
     if (change.fileSystem() == WithFileSystem.GROW) {
       throw seesNoFileSystems();
@@ -293,7 +275,7 @@ final class PoolPlanner {
         .note("clients see the new size when they connect anew; its file system stays as it is");
   }
 
-  private PoolDrafting shrinkVolume(Change.ShrinkVolume change) throws StorageFailure {
+  private PoolPlanBuilder shrinkVolume(Change.ShrinkVolume change) throws StorageFailure {
     var volume = PoolGuards.writable(state, change.volume());
     OwnTags.checkNotInTrash(volume.tags());
     long size = change.sizeBytes();
@@ -318,7 +300,7 @@ final class PoolPlanner {
         .note("what lies beyond the new end is lost; shrink its file system first");
   }
 
-  private PoolDrafting setQuota(Change.SetQuota change) throws StorageFailure {
+  private PoolPlanBuilder setQuota(Change.SetQuota change) throws StorageFailure {
     var volume = PoolGuards.volume(state, change.volume());
     var quota = PoolGuards.quota(change.quotaBytes());
     var words = quota == null ? "no quota" : "a quota of " + Words.bytes(quota);
@@ -335,7 +317,7 @@ final class PoolPlanner {
         .expect("'%s' has %s", volume.name(), words);
   }
 
-  private PoolDrafting extendData(ExtendPoolData change) throws StorageFailure {
+  private PoolPlanBuilder extendData(ExtendPoolData change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
     PoolGuards.isGrowth("the pool's data", pool.status().dataTotalBytes(), change.sizeBytes());
     if (change.sizeBytes() == pool.status().dataTotalBytes()) {
@@ -352,7 +334,7 @@ final class PoolPlanner {
         .note("a pool is not made smaller again");
   }
 
-  private PoolDrafting extendMetadata(ExtendPoolMetadata change) throws StorageFailure {
+  private PoolPlanBuilder extendMetadata(ExtendPoolMetadata change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
     PoolGuards.isGrowth(
         "the pool's metadata", pool.status().metadataTotalBytes(), change.sizeBytes());
@@ -385,7 +367,7 @@ final class PoolPlanner {
 
   // --- what changes
 
-  private PoolDrafting rollBack(RollBack change) throws StorageFailure {
+  private PoolPlanBuilder rollBack(RollBack change) throws StorageFailure {
     var volume = PoolGuards.writable(state, change.volume());
     OwnTags.checkNotInTrash(volume.tags());
     var snapshot = PoolGuards.volume(state, change.snapshot());
@@ -396,7 +378,7 @@ final class PoolPlanner {
     PoolGuards.clockGoesOn(pool, safety == null ? 1 : 2);
     if (safety != null) {
       PoolGuards.hasRoom(pool);
-      PoolGuards.nameIsFree(state, safety);
+
       take(List.of(snapshot(volume, safety, List.of())))
           .expect("'%s' keeps what '%s' holds now", safety, volume.name());
     } else {
@@ -424,14 +406,14 @@ final class PoolPlanner {
   /// Takes away a snapshot that is no longer wanted.
   private void useUp(Volume snapshot) throws StorageFailure {
     PoolGuards.notInUse(state, snapshot);
-    OwnTags.checkNotHeld(snapshot.name(), snapshot.tags());
+    draft.checkNotHeld(state.uuid(snapshot));
     draft
         .touching(snapshot)
         .delete("remove snapshot '%s', which is used up".formatted(snapshot.name()), snapshot)
         .expect("'%s' is gone", snapshot.name());
   }
 
-  private PoolDrafting trim(Trim change) throws StorageFailure {
+  private PoolPlanBuilder trim(Trim change) throws StorageFailure {
     var volume = PoolGuards.writable(state, change.volume());
     return draft
         .touching(volume)
@@ -443,7 +425,7 @@ final class PoolPlanner {
             "what a file system has freed and not zeroed it gives back itself: fstrim where it is mounted");
   }
 
-  private PoolDrafting setDiscards(SetDiscards change) throws StorageFailure {
+  private PoolPlanBuilder setDiscards(SetDiscards change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
     var wanted = configuring(change.mode(), null);
     requirePossible(wanted);
@@ -477,7 +459,7 @@ final class PoolPlanner {
             pool.uuid(), lowWater, null, null, null, null, null, step, maximum, null));
   }
 
-  private PoolDrafting setOptions(SetPoolOptions change) throws StorageFailure {
+  private PoolPlanBuilder setOptions(SetPoolOptions change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
     var wanted = new PoolAction.Configure(change);
     if (wanted.isDone(state)) {
@@ -495,11 +477,13 @@ final class PoolPlanner {
         .expect("the pool has %s", String.join(" ", words.subList(2, words.size())));
   }
 
-  private PoolDrafting sendMessage(Change.SendPoolMessage change) throws StorageFailure {
+  private PoolPlanBuilder sendMessage(Change.SendPoolMessage change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
     for (var volume : state.volumes()) {
       if (change.deletes(volume.id().value())) {
-        draft.touching(PoolGuards.removable(state, state.uuid(volume)));
+        draft.checkNotHeld(state.uuid(volume));
+        PoolGuards.notInUse(state, volume);
+        draft.touching(volume);
       }
     }
     var text = Words.printable(change.message());
@@ -510,7 +494,7 @@ final class PoolPlanner {
         .expect("the pool has carried out '%s'", text);
   }
 
-  private PoolDrafting setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageFailure {
+  private PoolPlanBuilder setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
     var wanted = configuring(null, change.enabled());
     if (wanted.isDone(state)) {
@@ -523,7 +507,7 @@ final class PoolPlanner {
             "writes that find it full %s", change.enabled() ? "fail at once" : "wait for space");
   }
 
-  private PoolDrafting setSelfExtension(SetSelfExtension change) throws StorageFailure {
+  private PoolPlanBuilder setSelfExtension(SetSelfExtension change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
     var rule = change.rule();
     var wanted = rule == null ? selfExtension(null, 0, null) : selfExtension(rule);
@@ -581,7 +565,7 @@ final class PoolPlanner {
     return Math.max(1, Math.ceilDiv(bytes / 100 * percent, block)) * block;
   }
 
-  private PoolDrafting activate(Activate change) throws StorageFailure {
+  private PoolPlanBuilder activate(Activate change) throws StorageFailure {
     var volume = PoolGuards.volume(state, change.volume());
     if (!change.active()) {
       throw new Unsupported(
@@ -589,51 +573,5 @@ final class PoolPlanner {
               .formatted(volume.name()));
     }
     return draft.touching(volume).note("'%s' can be used already", volume.name());
-  }
-
-  private PoolDrafting rename(Rename change) throws StorageFailure {
-    var volume = PoolGuards.volume(state, change.volume());
-    draft.touching(volume);
-    if (volume.name().equals(change.newName())) {
-      return draft.note("'%s' is called so already", volume.name());
-    }
-    PoolGuards.nameIsFree(state, change.newName());
-    return draft
-        .relabel(
-            "rename '%s' to '%s'".formatted(volume.name(), change.newName()),
-            volume,
-            change.newName(),
-            volume.tags())
-        .expect("'%s' is called '%s'", volume.name(), change.newName())
-        .note("clients that are connected stay so; who connects anew uses the new name");
-  }
-
-  private PoolDrafting setTags(SetTags change) throws StorageFailure {
-    var volume = PoolGuards.volume(state, change.volume());
-    PoolGuards.tagsAreOurs(change.add());
-    PoolGuards.tagsAreOurs(change.remove());
-    var tags = new TreeSet<>(volume.tags());
-    tags.removeAll(change.remove());
-    tags.addAll(change.add());
-    draft.touching(volume);
-    if (tags.equals(volume.tags())) {
-      return draft.note("the tags of '%s' are so already", volume.name());
-    }
-    var name = volume.name();
-    if (change.add().size() + change.remove().size() == 1) {
-      var holder = OwnTags.holderIn(change.add());
-      if (holder.isPresent()) {
-        return draft
-            .relabel("hold '%s' for %s".formatted(name, holder.get()), volume, name, tags)
-            .expect("'%s' is held by %s", name, holder.get());
-      }
-      var former = OwnTags.holderIn(change.remove());
-      if (former.isPresent()) {
-        return draft
-            .relabel("release '%s' for %s".formatted(name, former.get()), volume, name, tags)
-            .expect("'%s' is released by %s", name, former.get());
-      }
-    }
-    return draft.retag(volume, tags).expect("'%s' has %s", name, OwnTags.inWords(tags));
   }
 }

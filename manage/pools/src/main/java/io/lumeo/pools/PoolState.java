@@ -1,7 +1,9 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.ExportNames;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.VolumeRef;
 import io.lumeo.thin.DeviceDetails;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.Volume;
@@ -135,6 +137,15 @@ record PoolState(
   Optional<Volume> made(String name, String plan) {
     return named(name)
         .filter(volume -> OwnTags.runIn(volume.tags()).filter(plan::equals).isPresent());
+  }
+
+  VolumeRef ref(Volume volume) {
+    return new VolumeRef(
+        uuid(volume), volume.name(), volume.isSnapshot(), origin(volume), volume.tags());
+  }
+
+  ExportNames exportNames() {
+    return new ExportNames(volumes().stream().map(this::ref).toList());
   }
 
   String uuid(Volume volume) {

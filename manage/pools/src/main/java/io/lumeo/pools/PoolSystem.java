@@ -10,6 +10,7 @@ import io.lumeo.storage.CloneInspector;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.Extent;
+import io.lumeo.storage.FlatNamespace;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Inventory;
@@ -295,7 +296,11 @@ public final class PoolSystem implements StorageSystem {
     try {
       // Policies take many snapshots in a row, and each moves the sequence.
       if (change instanceof Change.CreateSnapshot one && last.volume(one.volume()).isPresent()) {
-        var names = List.of(last.get(one.volume()).name(), one.name());
+        var names =
+            List.of(
+                last.get(one.volume()).name(),
+                one.name(),
+                FlatNamespace.alias(one.volume(), one.name()));
         var few = PoolState.readNamed(names, pool, clock.instant());
         if (few.volume(one.volume()).isPresent()) {
           return few;
@@ -327,7 +332,7 @@ public final class PoolSystem implements StorageSystem {
 
   @Override
   public Plan plan(Change change) throws StorageFailure {
-    // A snapshot needs only two names, and those are always read anew.
+    // A snapshot needs only three names, and those are always read anew.
     return change instanceof Change.CreateSnapshot
         ? planFromLastLook(change)
         : plan(look(), change);
@@ -339,7 +344,9 @@ public final class PoolSystem implements StorageSystem {
   }
 
   private Draft<PoolStep> draft(PoolState state, Change change, PlanId id) throws StorageFailure {
-    return new PoolPlanner(state, id).plan(change).finished(name, options, change);
+    return new PoolPlanner(state, id, options)
+        .plan(change)
+        .build(name, change, state.pool().uuid(), state.pool().sequence());
   }
 
   /// A client that has just hung up may still be listed for a moment, so it is waited for.

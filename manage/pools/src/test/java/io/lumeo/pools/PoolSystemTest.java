@@ -354,7 +354,8 @@ class PoolSystemTest {
   @Test
   void namesAndTagsThatCannotBeAreRefused() throws Exception {
     var v = pool.foreign("v");
-    assertRefused(snapshot(v, "v"), AlreadyExists.class, "there is a volume 'v' already");
+    pool.snapshot("v", "taken");
+    assertRefused(snapshot(v, "taken"), AlreadyExists.class, "has a snapshot 'taken' already");
     assertRefused(snapshot(v, "-rf"), InvalidArgument.class, "is not a volume name");
     assertRefused(snapshot(v, "thin-7"), Refused.class, "made outside Lumeo");
     assertRefused(snapshot(v, "a b\n"), Refused.class, "is not a volume name");
@@ -534,7 +535,7 @@ class PoolSystemTest {
         new Change.RollBack(v, strange, true, null), Refused.class, "is no snapshot of 'v'");
     assertRefused(new Change.RollBack(s, s, true, null), Refused.class, "'s' is a snapshot");
     assertRefused(
-        new Change.RollBack(v, s, true, "w"), Refused.class, "there is a volume 'w' already");
+        new Change.RollBack(v, s, true, "s"), Refused.class, "has a snapshot 's' already");
     pool.connectClient("v");
     assertRefused(new Change.RollBack(v, s, true, null), Busy.class, "127.0.0.1:4711");
   }
@@ -591,7 +592,7 @@ class PoolSystemTest {
     assertThat(pool.uuid("w")).isEqualTo(v);
     assertThat(pool.volume("s").origin()).isEqualTo(v);
     assertThat(pool.system.plan(new Change.Rename(v, "w")).isEmpty()).isTrue();
-    assertRefused(new Change.Rename(v, "s"), Refused.class, "there is a volume 's' already");
+    assertRefused(new Change.Rename(v, "s"), Refused.class, "there is a snapshot 's' already");
   }
 
   @Test
@@ -715,7 +716,9 @@ class PoolSystemTest {
   void whatSomebodyGaveANameAgainIsNotPurged() throws Exception {
     var made = pool.made("made");
     pool.apply(new Change.Trash(made, Duration.ZERO));
-    pool.apply(new Change.Rename(made, "wanted"));
+    assertRefused(new Change.Rename(made, "wanted"), Refused.class, "is in the trash");
+    var trashed = pool.volumes.list().getFirst();
+    pool.volumes.relabel(trashed.id(), "wanted", trashed.tags());
     assertRefused(new Change.Purge(made), Refused.class, "so somebody wants it");
   }
 
@@ -801,7 +804,10 @@ class PoolSystemTest {
   void severalSnapshotsAreTakenAtOneInstantOrNone() throws Exception {
     var one = new Change.CreateSnapshot(pool.foreign("v"), "a", null, true, true, tags());
     var two = new Change.CreateSnapshot(pool.foreign("w"), "b", null, true, true, tags());
-    assertRefused(new Change.CreateSnapshots(List.of(one, one)), AlreadyExists.class, "twice");
+    assertRefused(
+        new Change.CreateSnapshots(List.of(one, one)),
+        AlreadyExists.class,
+        "has a snapshot 'a' already");
     long clock = pool.volumes.status().snapshotTime();
     var outcome = pool.apply(new Change.CreateSnapshots(List.of(one, two)));
     assertThat(outcome.volumes()).contains(pool.uuid("a"), pool.uuid("b"));

@@ -12,9 +12,6 @@ import java.util.List;
 /// Ranges of a volume that is open as a [BlockDevice]. Checksums are computed in this process. Not
 /// thread-safe.
 public final class BlockDeviceParts implements VolumeParts {
-  /// Precedes the name of an incomplete copy in the NBD export name under which the copying process
-  /// reaches it. The plain name is refused. No volume name contains a slash.
-  public static final String INCOMPLETE_EXPORT_PREFIX = "incomplete/";
 
   private final String volume;
   private final BlockDevice device;

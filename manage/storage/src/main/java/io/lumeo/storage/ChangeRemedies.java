@@ -128,7 +128,7 @@ public record ChangeRemedies(Inventory inventory, String system) {
 
   /// What is in the trash goes by its former name, unless something else there answers to it too.
   private String nameOf(Volume volume) {
-    var name = inventory.nameOf(volume);
+    var name = inventory.distinctNameOf(volume);
     var former = OwnTags.trashedNameIn(volume.tags());
     if (former.isEmpty()) {
       return name;

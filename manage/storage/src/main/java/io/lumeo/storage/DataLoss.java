@@ -76,7 +76,7 @@ public final class DataLoss {
     if (volume.isEmpty()) {
       return uuid;
     }
-    var name = inventory.nameOf(volume.get());
+    var name = inventory.distinctNameOf(volume.get());
     return OwnTags.trashedNameIn(volume.get().tags())
         .map(was -> name.substring(0, name.lastIndexOf('/') + 1) + was)
         .orElse(name);

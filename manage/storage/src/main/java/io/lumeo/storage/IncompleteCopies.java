@@ -13,7 +13,7 @@ public final class IncompleteCopies {
 
   /// The uuids of the volumes that must pass [#check] before a change is planned. Resuming a copy
   /// activates and extends it, so those changes are allowed.
-  public static List<String> usedBy(Change change) {
+  static List<String> usedBy(Change change) {
     return switch (change) {
       case Change.CreateSnapshot c -> List.of(c.volume());
       case Change.CreateSnapshots c ->

@@ -107,7 +107,7 @@ public record Inventory(
 
   private boolean hasName(Volume volume, String name) {
     var slash = name.lastIndexOf('/');
-    if (slash < 0 || !name.substring(slash + 1).equals(volume.name())) {
+    if (slash < 0 || !name.substring(slash + 1).equals(volume.storedName())) {
       return false;
     }
     var group = name.substring(0, slash);
@@ -121,9 +121,18 @@ public record Inventory(
     return false;
   }
 
-  /// As people name a volume: `vg0/home`.
+  /// The pool and stored name of a volume: `vg0/home`. See also [NameResolver#address].
   public String nameOf(Volume volume) {
-    return pool(volume.pool()).map(pool -> outermost(pool).name() + "/").orElse("") + volume.name();
+    return pool(volume.pool()).map(pool -> outermost(pool).name() + "/").orElse("")
+        + volume.storedName();
+  }
+
+  /// As [#nameOf(Volume)], but `vg0/home@monday` if the name alone is ambiguous. Scans all volumes.
+  public String distinctNameOf(Volume volume) {
+    boolean isUnique =
+        volume.name().equals(volume.storedName())
+            && volumes.stream().filter(other -> other.name().equals(volume.name())).count() <= 1;
+    return isUnique ? nameOf(volume) : new NameResolver(this).pathWithPool(volume);
   }
 
   /// As people name a pool: `vg0/thin`, or `images`.

@@ -3,9 +3,11 @@ package io.lumeo.storage;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -16,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// Looks up names in the inventory of one system, and gives each object its [Address].
 ///
 /// A name is the [path][Address#path] of an address (`home`, `vg0/home`, `vg0/thin/home`,
-/// `home@monday`), a device (`/dev/vg0/home`) or a uuid. A full name wins over a short one. Only
-/// [#trashed] finds what is in the trash.
+/// `home@monday`), a device (`/dev/vg0/home`) or a uuid. A volume wins over a snapshot of the same
+/// name. Only [#trashed] finds what is in the trash.
 ///
 /// Every lookup throws [StorageFailure.NotFound] if nothing matches, and [StorageFailure.Refused]
 /// with the addresses to choose from if several things do.
@@ -171,9 +173,10 @@ public final class NameResolver {
     return inventory.volumes().stream()
         .filter(copy -> (copy.isSnapshot() || copy.isIncompleteCopy()) && !isTrashed(copy))
         .filter(copy ->
-            OwnTags.copiedFromIn(copy.tags())
-                .filter(from -> from.endsWith("/" + name) || from.endsWith(":" + name))
-                .isPresent())
+            (OwnTags.copiedIn(copy.tags()).isPresent() && belongsTo(copy, name))
+                || OwnTags.copiedFromIn(copy.tags())
+                    .filter(from -> from.endsWith("/" + name) || from.endsWith(":" + name))
+                    .isPresent())
         .toList();
   }
 
@@ -192,18 +195,48 @@ public final class NameResolver {
 
   /// The address to print. It leaves out the pool where the system has only one.
   public Address address(Volume volume) {
-    var origin =
-        volume.isSnapshot() && !isTrashed(volume) ? liveOrigin(volume) : Optional.<Volume>empty();
     return new Address(
-        system, origin.isEmpty() ? path(volume) : path(origin.get()) + "@" + volume.name());
+        system, inventory.pools().size() == 1 ? fullName(volume) : pathWithPool(volume));
+  }
+
+  /// `vg0/home` or `vg0/home@monday`.
+  public String pathWithPool(Volume volume) {
+    return inventory
+            .pool(volume.pool())
+            .map(pool -> inventory.outermost(pool).name() + "/")
+            .orElse("")
+        + fullName(volume);
+  }
+
+  /// `home` of `home@monday`, also for a copy. Empty for a volume, and for a snapshot of a deleted
+  /// one.
+  public Optional<String> ownerName(Volume snapshot) {
+    return snapshot.ref().ownerName(this::ref);
+  }
+
+  /// As [#snapshot], but prefers the snapshot of `volume` that has this name.
+  public Volume snapshotOf(Volume volume, String name) throws StorageFailure {
+    var own =
+        matches(
+            name,
+            one ->
+                one.isSnapshot()
+                    && !isTrashed(one)
+                    && one.pool().equals(volume.pool())
+                    && volume.uuid().equals(one.origin()));
+    return own.size() == 1 ? own.getFirst() : snapshot(name);
   }
 
   public Address address(Pool pool) {
     return new Address(system, inventory.nameOf(pool));
   }
 
-  private String path(Volume volume) {
-    return inventory.pools().size() == 1 ? volume.name() : inventory.nameOf(volume);
+  private String fullName(Volume volume) {
+    return isTrashed(volume) ? volume.name() : volume.ref().fullName(this::ref);
+  }
+
+  private Optional<VolumeRef> ref(String uuid) {
+    return Optional.ofNullable(byUuid().get(uuid)).map(Volume::ref);
   }
 
   private Optional<Volume> liveOrigin(Volume snapshot) {
@@ -265,7 +298,21 @@ public final class NameResolver {
             .filter(wanted)
             .filter(volume -> isCalled(volume, path))
             .toList();
-    return preferred(found, volume -> inventory.nameOf(volume).equals(path));
+    if (name.startsWith(DEVICES)) {
+      return preferred(found, volume -> inventory.nameOf(volume).equals(path));
+    }
+    if (path.contains("@")) {
+      // A new volume wins over one in the trash that had its name.
+      return preferred(
+          preferred(found, volume -> ownerName(volume).isPresent()),
+          volume -> pathWithPool(volume).equals(path));
+    }
+    var pool = path.substring(0, path.lastIndexOf('/') + 1);
+    var inPool =
+        preferred(found, volume -> inventory.nameOf(volume).equals(pool + volume.storedName()));
+    return inPool.stream().map(Volume::pool).distinct().count() == 1 || !pool.isEmpty()
+        ? preferred(inPool, volume -> volume.ref().owner() == null)
+        : inPool;
   }
 
   private boolean isCalled(Volume volume, String path) {
@@ -273,9 +320,22 @@ public final class NameResolver {
     if (at < 0) {
       return hasPlainName(volume, path);
     }
-    return volume.isSnapshot()
-        && hasName(volume, path.substring(at + 1))
-        && anyOrigin(volume).filter(of -> hasPlainName(of, path.substring(0, at))).isPresent();
+    return hasName(volume, path.substring(at + 1)) && belongsTo(volume, path.substring(0, at));
+  }
+
+  /// Whether `path` is `[POOL/]VOLUME` of a snapshot. POOL is that of the snapshot: a copy is not
+  /// in the pool of its volume.
+  private boolean belongsTo(Volume snapshot, String path) {
+    var owner = snapshot.ref().owner();
+    int slash = path.lastIndexOf('/');
+    var name = path.substring(slash + 1);
+    if (owner == null || owner.equals(path)) {
+      return owner != null;
+    }
+    var origin = anyOrigin(snapshot);
+    return (ownerName(snapshot).filter(name::equals).isPresent()
+            || origin.filter(volume -> hasName(volume, name)).isPresent())
+        && (slash < 0 || poolNames(snapshot).contains(path.substring(0, slash)));
   }
 
   private boolean hasPlainName(Volume volume, String path) {
@@ -287,6 +347,7 @@ public final class NameResolver {
 
   private static boolean hasName(Volume volume, String name) {
     return volume.name().equals(name)
+        || volume.storedName().equals(name)
         || OwnTags.trashedNameIn(volume.tags()).filter(name::equals).isPresent();
   }
 
@@ -318,17 +379,25 @@ public final class NameResolver {
     return name.startsWith(DEVICES) ? name.substring(DEVICES.length()) : name;
   }
 
-  /// Two volume groups may have the same name; then only uuids tell their contents apart.
+  /// Offers uuids where addresses do not tell the candidates apart: two volume groups may have the
+  /// same name, and the snapshot of a deleted volume has only its own.
   private <T> T only(
       String name, List<T> found, Function<T, Address> address, Function<T, String> uuid)
       throws StorageFailure {
     if (found.size() == 1) {
       return found.getFirst();
     }
-    var choices = found.stream().map(address).distinct().toList();
-    if (choices.size() < found.size()) {
-      choices = found.stream().map(each -> new Address(system, uuid.apply(each))).toList();
-    }
+    var addresses = found.stream().map(address).toList();
+    var unusable = new HashSet<>(Set.of(new Address(system, name)));
+    var seen = new HashSet<Address>();
+    addresses.stream().filter(one -> !seen.add(one)).forEach(unusable::add);
+    var choices =
+        found.stream()
+            .map(each ->
+                unusable.contains(address.apply(each))
+                    ? new Address(system, uuid.apply(each))
+                    : address.apply(each))
+            .toList();
     throw new StorageFailure.Refused(
         "%s is ambiguous on %s; name one of: %s"
             .formatted(

@@ -191,6 +191,12 @@ public final class OwnTags {
     return valueOf(FROM, tags);
   }
 
+  /// The name of that volume alone: `home`.
+  public static Optional<String> copiedVolumeIn(Collection<String> tags) {
+    return copiedFromIn(tags)
+        .map(from -> from.substring(Math.max(from.lastIndexOf(':'), from.lastIndexOf('/')) + 1));
+  }
+
   /// The tag of a copy whose source names its content by a sum.
   public static String content(String sum) {
     return CONTENT + sum;
@@ -208,8 +214,7 @@ public final class OwnTags {
 
   /// The tags of a new snapshot or clone: `tags`, and the [#sectorSize] of its source unless they
   /// name one.
-  public static SortedSet<String> withInherited(
-      Collection<String> tags, Collection<String> sourceTags) {
+  static SortedSet<String> withInherited(Collection<String> tags, Collection<String> sourceTags) {
     var all = new TreeSet<>(tags);
     sectorSizeIn(tags)
         .or(() -> sectorSizeIn(sourceTags))
@@ -291,7 +296,7 @@ public final class OwnTags {
         .map(seconds -> Instant.ofEpochSecond(Long.parseLong(seconds)));
   }
 
-  private static Optional<String> valueOf(String key, Collection<String> tags) {
+  static Optional<String> valueOf(String key, Collection<String> tags) {
     for (var tag : tags) {
       if (tag.startsWith(key)) {
         return Optional.of(tag.substring(key.length()));
@@ -329,16 +334,7 @@ public final class OwnTags {
 
   /// Whether a volume in the trash has been renamed, which shows that somebody wants it.
   public static boolean isRenamedInTrash(String name, Collection<String> tags) {
-    return isInTrash(tags) && !name.startsWith("lumeo-trash-");
-  }
-
-  /// Refuses to remove a volume that [was renamed in the trash][#isRenamedInTrash].
-  public static void checkNotRenamedInTrash(String name, Collection<String> tags) throws Refused {
-    if (isRenamedInTrash(name, tags)) {
-      throw new Refused(
-          "'%s' was given a name since it went to the trash, so somebody wants it; restore it from there, then trash it again if not"
-              .formatted(name));
-    }
+    return isInTrash(tags) && !name.startsWith(TrashPlanner.NAME_PREFIX);
   }
 
   /// Refuses to add or remove any of Lumeo's reserved tags.
@@ -416,6 +412,7 @@ public final class OwnTags {
         || tag.startsWith(IDENTITY)
         || tag.startsWith(SEQUENCE)
         || tag.startsWith(KEY_FILE)
+        || tag.startsWith(FlatNamespace.TAG)
         || isOfTrash(tag);
   }
 }

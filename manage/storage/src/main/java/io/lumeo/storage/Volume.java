@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// A volume or a snapshot.
 ///
 /// @param uuid its permanent identity; names and origins may change
-/// @param name unique in its pool
+/// @param name a volume's is unique in its pool, a snapshot's among the snapshots of its volume
 /// @param pool the uuid of the pool it is in: a thin volume's thin pool, else the volume group; see
 ///   also [#dataPool]
 /// @param path where its device is, or null when it has none now
@@ -52,13 +52,27 @@ public record Volume(
   /// @param dataPool the uuid of the pool whose space it takes, if that is not its own
   /// @param sequence orders a volume's snapshots of one kind by creation, independently of any
   ///   clock; meaningless for copies
+  /// @param alias the name that it is stored under, if that differs; see [FlatNamespace]
   public record Attributes(
       @Nullable String address,
       @Nullable Long quotaBytes,
       @Nullable String externalOrigin,
       @Nullable Long exclusiveBytes,
       @Nullable String dataPool,
-      @Nullable Long sequence) {
+      @Nullable Long sequence,
+      @Nullable String alias) {
+
+    /// Those of a volume without an alias.
+    public Attributes(
+        @Nullable String address,
+        @Nullable Long quotaBytes,
+        @Nullable String externalOrigin,
+        @Nullable Long exclusiveBytes,
+        @Nullable String dataPool,
+        @Nullable Long sequence) {
+      this(address, quotaBytes, externalOrigin, exclusiveBytes, dataPool, sequence, null);
+    }
+
     /// Those of a volume whose data are in its own pool.
     public Attributes(
         @Nullable String address,
@@ -167,6 +181,24 @@ public record Volume(
 
   public boolean isSnapshot() {
     return kind == Kind.CLASSIC_SNAPSHOT || kind == Kind.THIN_SNAPSHOT;
+  }
+
+  /// The name that the system's own tools show.
+  public String storedName() {
+    return Objects.requireNonNullElse(attributes.alias(), name);
+  }
+
+  /// Applies [FlatNamespace] to a volume that a driver has built with its stored name.
+  public Volume resolveAlias() {
+    var resolved = FlatNamespace.nameOf(name, tags);
+    return resolved.equals(name)
+        ? this
+        : Records.with(
+            this, Map.of("name", resolved, "attributes", Records.with(attributes, "alias", name)));
+  }
+
+  public VolumeRef ref() {
+    return new VolumeRef(uuid, storedName(), isSnapshot(), origin, tags);
   }
 
   /// See [IncompleteCopies].

@@ -51,6 +51,21 @@ class SnapshotSelectorTest {
         .hasMessageContaining("dated before an older snapshot");
   }
 
+  @Test
+  void aNameThatTwoVolumesUseNeedsItsVolume() throws StorageFailure {
+    var mail = volume("mail", null, "2026-03-01T00:00:00Z");
+    var aliased =
+        volume("monday+1", "mail", "2026-03-02T00:00:00Z", FlatNamespace.TAG + "monday+1/monday")
+            .resolveAlias();
+    var names = InventoryTest.names(PHOTOS, mail, MONDAY, aliased);
+
+    assertThat(names.snapshot("mail@monday")).isEqualTo(aliased);
+    assertThat(names.snapshotOf(PHOTOS, "monday")).isEqualTo(MONDAY);
+    assertThat(names.inventory().distinctNameOf(MONDAY)).endsWith("photos@monday");
+    assertThatThrownBy(() -> names.snapshot(names.inventory().nameOf(MONDAY)))
+        .hasMessageContainingAll("photos@monday", "mail@monday");
+  }
+
   private static Volume numbered(Volume snapshot, long sequence) {
     return Records.with(
         snapshot, "attributes", new Volume.Attributes(null, null, null, null, null, sequence));

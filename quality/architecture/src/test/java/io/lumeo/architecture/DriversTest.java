@@ -3,6 +3,8 @@ package io.lumeo.architecture;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /// Capabilities, not kinds: nothing above the drivers can find out what kind a system or pool is.
@@ -53,6 +55,31 @@ class DriversTest {
     onlyKnownTo(
         "configuration.HostSettings.(LocalLvm|RemoteLvm|LumeoPool|Provided)",
         DRIVERS + "|configuration.(HostSettings|HostKeys)");
+  }
+
+  @Test
+  void driversLeaveTheSharedRulesToThePlanBuilder() {
+    var drivers =
+        List.of("io.lumeo.pools", "io.lumeo.lvm", "io.lumeo.ceph", "io.lumeo.cluster.driver");
+    var builders = Production.CLASSES.get("io.lumeo.storage.PlanBuilder").getSubclasses();
+    assertThat(builders.stream().map(type -> type.getPackageName()))
+        .containsOnlyOnceElementsOf(drivers);
+
+    var calls =
+        Production.CLASSES.stream()
+            .filter(type -> drivers.contains(type.getPackageName()))
+            .flatMap(type -> type.getCodeUnitCallsFromSelf().stream())
+            .map(call -> call.getTargetOwner().getSimpleName() + "." + call.getName())
+            .collect(Collectors.toSet());
+    assertThat(calls)
+        .contains("TrashPlanner.purge")
+        .doesNotContain(
+            "Plan.<init>",
+            "OwnTags.trashUntil",
+            "OwnTags.trashedUntilIn",
+            "OwnTags.arriving",
+            "OwnTags.checkOfNew",
+            "OwnTags.checkNotReserved");
   }
 
   /// Both are regular expressions for class names without `io.lumeo.`.

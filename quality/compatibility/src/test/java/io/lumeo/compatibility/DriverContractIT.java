@@ -14,6 +14,7 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.VolumeInspector;
 import io.lumeo.testing.CephRig;
 import io.lumeo.testing.InMemory;
+import io.lumeo.testing.MemorySystem;
 import io.lumeo.testing.Repetitions;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.PoolFiles;
@@ -28,9 +29,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs the [DriverContract] with every driver as the source and as the target.
+/// Runs the [DriverContract] with every driver as the source and as the target, and the
+/// [SnapshotNameContract].
 @Tag("copies")
 @Tag("pools")
 @Tag("lvm")
@@ -78,6 +81,7 @@ class DriverContractIT {
           lvcreate -q -T -L 120M --poolmetadatasize 8M --chunksize 128k far/pool
           """,
           guest.rig.disk(1));
+      checkSnapshotNames(new ContractSite.OfLvm(guest, "vg"));
       new DriverContract(
               new ContractSite.OfLvm(guest, "vg"), new ContractSite.OfLvm(guest, "far"), random)
           .run(1);
@@ -126,8 +130,26 @@ class DriverContractIT {
     }
   }
 
+  @Test
+  void memory() throws StorageFailure {
+    var system =
+        new MemorySystem("memory", InstantSource.system())
+            .group("vg", 1L << 30)
+            .thinPool("vg", "pool", 256 << 20, 8 << 20);
+    new SnapshotNameContract(system, system.outline().pool("pool").orElseThrow().uuid()).run();
+  }
+
+  private static void checkSnapshotNames(ContractSite site) throws Exception {
+    var contract = new SnapshotNameContract(site.system(), site.pool());
+    if (site instanceof ContractSite.OfDevices(_, var opener, var isNbd) && isNbd) {
+      contract.checkExports(opener);
+    }
+    contract.run();
+  }
+
   private static void runBothWays(ContractSite one, ContractSite other, Random random, int rounds)
-      throws StorageFailure {
+      throws Exception {
+    checkSnapshotNames(one);
     new DriverContract(one, other, random).run(rounds);
     new DriverContract(other, one, random).run(rounds);
   }

@@ -2,46 +2,35 @@ package io.lumeo.testing;
 
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
-import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.PlanBuilder;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.TrashPlanner;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// What each change does to a [MemoryStore], step by step, and what forbids it: the rules of the
 /// model, without any host.
 final class MemoryPlans {
-  private static final String COPY = "lumeo.copy=";
-  private static final String ARRIVING = "lumeo.arriving=";
-  private static final List<String> RESERVED =
-      List.of(
-          "lumeo.managed",
-          "lumeo.run=",
-          "lumeo.origin=",
-          "lumeo.created=",
-          COPY,
-          ARRIVING,
-          "lumeo.trash=",
-          "lumeo.trash-until=");
 
   private final MemoryStore store;
   private final Instant now;
+  private final MemoryPlanBuilder builder;
 
   MemoryPlans(MemoryStore store, Instant now) {
     this.store = store;
     this.now = now;
+    this.builder = new MemoryPlanBuilder(store, now);
   }
 
   /// One step: what it is called, and what it does.
@@ -62,10 +51,8 @@ final class MemoryPlans {
     if (store.lacking.contains(needed(change))) {
       throw unsupported(change);
     }
-    for (var uuid : IncompleteCopies.usedBy(change)) {
-      var used = volume(uuid);
-      IncompleteCopies.check(used.name, used.tags);
-    }
+    builder.checkNoIncompleteCopy(change);
+    var trash = new TrashPlanner<>(builder);
     VolumeOption.checkNone(change);
     return switch (change) {
       case Change.CreateSnapshot c -> snapshot(c);
@@ -89,12 +76,12 @@ final class MemoryPlans {
       case Change.Activate c -> activate(c);
       case Change.Unlock c -> throw unsupported(c);
       case Change.Lock c -> throw unsupported(c);
-      case Change.Rename c -> rename(c);
-      case Change.SetTags c -> setTags(c);
-      case Change.Trash c -> trash(c);
-      case Change.RestoreFromTrash c -> restore(c);
-      case Change.Purge c -> purge(c);
-      case Change.Delete c -> delete(c);
+      case Change.Rename c -> builder.rename(c).draft();
+      case Change.SetTags c -> builder.setTags(c).draft();
+      case Change.Trash c -> trash.trash(c).draft();
+      case Change.RestoreFromTrash c -> trash.restore(c).draft();
+      case Change.Purge c -> trash.purge(c).draft();
+      case Change.Delete c -> trash.delete(c).draft();
       case Change.CreateSnapshots c -> throw unsupported(c);
       case Change.ShrinkVolume c -> throw unsupported(c);
       case Change.SetQuota c -> throw unsupported(c);
@@ -124,11 +111,7 @@ final class MemoryPlans {
   // --- what is named
 
   private MemoryStore.Content volume(String uuid) throws NotFound {
-    var volume = store.volumes.get(uuid);
-    if (volume == null) {
-      throw new NotFound("there is no volume %s".formatted(uuid));
-    }
-    return volume;
+    return builder.content(uuid);
   }
 
   private MemoryStore.ThinPool pool(String uuid) throws NotFound {
@@ -137,28 +120,6 @@ final class MemoryPlans {
       throw new NotFound("there is no pool %s".formatted(uuid));
     }
     return pool;
-  }
-
-  private void checkName(MemoryStore.Group group, String name) throws Refused {
-    var traits = group.standalone;
-    if (traits != null && name.length() > traits.snapshotNames().longest()) {
-      throw new StorageFailure.InvalidArgument(
-          "a name in a %s has at most %d characters; shorten %s"
-              .formatted(traits.term(), traits.snapshotNames().longest(), name));
-    }
-    for (var volume : store.volumes.values()) {
-      if (volume.group == group && volume.name.equals(name)) {
-        throw new StorageFailure.AlreadyExists("%s/%s already exists".formatted(group.name, name));
-      }
-    }
-  }
-
-  private static void checkTags(SortedSet<String> tags) throws Refused {
-    for (var tag : tags) {
-      if (RESERVED.stream().anyMatch(tag::startsWith)) {
-        throw new Refused("the tag %s is Lumeo's own record".formatted(tag));
-      }
-    }
   }
 
   private void checkRoom(MemoryStore.Group group, long bytes) throws OutOfSpace {
@@ -186,8 +147,7 @@ final class MemoryPlans {
       throw unsupported(change);
     }
     var pool = pool(change.pool());
-    checkTags(change.tags());
-    checkName(pool.group, change.name());
+    var naming = builder.in(pool.group).newVolume(change.name(), change.tags());
     return Draft.of(
         pool.group,
         "create " + change.name(),
@@ -203,16 +163,14 @@ final class MemoryPlans {
                   now);
           made.sizeBytes = extents(change.sizeBytes());
           made.mounted = false;
-          made.tags = new TreeSet<>(change.tags());
-          made.tags.add(MemoryStore.MANAGED);
+          made.tags = naming.tags();
           store.volumes.put(made.uuid, made);
         });
   }
 
   private Draft snapshot(Change.CreateSnapshot change) throws StorageFailure {
     var origin = volume(change.volume());
-    checkTags(change.tags());
-    checkName(origin.group, change.name());
+    var naming = builder.newSnapshot(origin.uuid, change.name(), change.tags());
     var size = change.store();
     if (size == null) {
       var pool = thinPoolOf(origin);
@@ -221,8 +179,7 @@ final class MemoryPlans {
           "take the thin snapshot " + change.name(),
           () -> {
             pool.metadataUsed = Math.min(pool.metadataBytes, pool.metadataUsed + 4096);
-            add(origin, change.name(), Volume.Kind.THIN_SNAPSHOT, pool, change.tags()).readOnly =
-                change.readOnly();
+            add(origin, naming, Volume.Kind.THIN_SNAPSHOT, pool).readOnly = change.readOnly();
           });
     }
     if (origin.pool != null) {
@@ -239,8 +196,7 @@ final class MemoryPlans {
         origin.group,
         "take the classic snapshot " + change.name(),
         () -> {
-          var snapshot =
-              add(origin, change.name(), Volume.Kind.CLASSIC_SNAPSHOT, null, change.tags());
+          var snapshot = add(origin, naming, Volume.Kind.CLASSIC_SNAPSHOT, null);
           snapshot.storeBytes = bytes;
           snapshot.readOnly = change.readOnly();
         });
@@ -259,20 +215,18 @@ final class MemoryPlans {
 
   private MemoryStore.Content add(
       MemoryStore.Content origin,
-      String name,
+      PlanBuilder.Naming naming,
       Volume.Kind kind,
-      MemoryStore.@Nullable ThinPool pool,
-      SortedSet<String> tags) {
+      MemoryStore.@Nullable ThinPool pool) {
     var made =
         new MemoryStore.Content(
-            store.nextUuid("vol"), name, kind, origin.group, pool, origin.uuid, now);
+            store.nextUuid("vol"), naming.storedName(), kind, origin.group, pool, origin.uuid, now);
     made.sizeBytes = origin.sizeBytes;
     made.mappedBytes = origin.mappedBytes;
     made.fileSystemBytes = origin.fileSystemBytes;
     made.fileSystemUsed = origin.fileSystemUsed;
     made.blocks = new MemoryBlocks(origin.blocks);
-    made.tags = new TreeSet<>(tags);
-    made.tags.add(MemoryStore.MANAGED);
+    made.tags = naming.tags();
     made.active = false;
     store.volumes.put(made.uuid, made);
     return made;
@@ -280,30 +234,19 @@ final class MemoryPlans {
 
   private Draft copy(Change.CreateClone change) throws StorageFailure {
     var source = volume(change.source());
-    checkTags(change.tags());
-    checkName(source.group, change.name());
+    var naming = builder.newClone(change);
     var pool = thinPoolOf(source);
     return Draft.of(
         source.group,
         "clone " + source.name,
-        () ->
-            add(source, change.name(), Volume.Kind.THIN, pool, change.tags()).active =
-                change.active());
+        () -> add(source, naming, Volume.Kind.THIN, pool).active = change.active());
   }
 
   private Draft beginCopy(Change.BeginCopy change) throws StorageFailure {
     var pool = pool(change.pool());
-    checkTags(change.tags());
-    checkName(pool.group, change.name());
+    var naming = builder.in(pool.group).newCopy(change);
     var base = change.base() == null ? null : volume(change.base());
-    var tags = new TreeSet<>(change.tags());
-    tags.add(MemoryStore.MANAGED);
-    tags.add(COPY + change.snapshot());
-    tags.add(
-        ARRIVING
-            + (base == null
-                ? "nothing"
-                : Objects.requireNonNullElse(tagged(base, COPY), base.uuid)));
+
     return Draft.of(
         pool.group,
         "begin the copy " + change.name(),
@@ -311,7 +254,7 @@ final class MemoryPlans {
           var made =
               new MemoryStore.Content(
                   store.nextUuid("copy"),
-                  change.name(),
+                  naming.storedName(),
                   Volume.Kind.THIN,
                   pool.group,
                   pool,
@@ -319,7 +262,7 @@ final class MemoryPlans {
                   change.createdAt());
           made.sizeBytes = base == null ? change.sizeBytes() : base.sizeBytes;
           made.blocks = base == null ? new MemoryBlocks() : new MemoryBlocks(base.blocks);
-          made.tags = tags;
+          made.tags = naming.tags();
           made.active = false;
           store.volumes.put(made.uuid, made);
         });
@@ -327,16 +270,16 @@ final class MemoryPlans {
 
   private Draft sealCopy(String uuid, boolean complete) throws StorageFailure {
     var copy = volume(uuid);
-    if (tagged(copy, COPY) == null) {
+    if (OwnTags.copiedIn(copy.tags).isEmpty()) {
       throw new Refused("%s is no copy".formatted(copy.name));
     }
-    return tagged(copy, ARRIVING) == null
+    return !OwnTags.isArriving(copy.tags)
         ? Draft.nothing(copy.group)
         : Draft.of(
             copy.group,
             (complete ? "complete the copy " : "seal the copy ") + copy.name,
             () -> {
-              copy.tags.removeIf(tag -> complete && tag.startsWith(ARRIVING));
+              copy.tags.removeIf(tag -> complete && OwnTags.isArriving(List.of(tag)));
               copy.kind = Volume.Kind.THIN_SNAPSHOT;
               copy.readOnly = true;
             });
@@ -351,12 +294,12 @@ final class MemoryPlans {
     var effects = new ArrayList<Effect>();
     var safety = change.safetySnapshot();
     if (safety != null) {
-      checkName(volume.group, safety);
+      var naming = builder.newSnapshot(volume.uuid, safety, List.of());
       effects.add(
           new Effect(
               "keep what %s holds now".formatted(volume.name),
               () ->
-                  add(volume, safety, snapshot.kind, snapshot.pool, new TreeSet<>()).storeBytes =
+                  add(volume, naming, snapshot.kind, snapshot.pool).storeBytes =
                       snapshot.storeBytes));
     }
     effects.add(
@@ -488,7 +431,7 @@ final class MemoryPlans {
         });
   }
 
-  // --- names, tags, trash
+  // --- settings
 
   private Draft activate(Change.Activate change) throws StorageFailure {
     var volume = volume(change.volume());
@@ -497,125 +440,9 @@ final class MemoryPlans {
         : Draft.of(volume.group, "activate " + volume.name, () -> volume.active = change.active());
   }
 
-  private Draft rename(Change.Rename change) throws StorageFailure {
-    var volume = volume(change.volume());
-    checkName(volume.group, change.newName());
-    return Draft.of(volume.group, "rename " + volume.name, () -> volume.name = change.newName());
-  }
-
-  private Draft setTags(Change.SetTags change) throws StorageFailure {
-    var volume = volume(change.volume());
-    checkTags(change.add());
-    checkTags(change.remove());
-    var tags = new TreeSet<>(volume.tags);
-    tags.addAll(change.add());
-    tags.removeAll(change.remove());
-    return tags.equals(volume.tags)
-        ? Draft.nothing(volume.group)
-        : Draft.of(volume.group, "tag " + volume.name, () -> volume.tags = tags);
-  }
-
   private Draft setSelfExtension(Change.SetSelfExtension change) throws StorageFailure {
     var pool = pool(change.pool());
     return Draft.of(
         pool.group, "let the system extend " + pool.name, () -> pool.selfExtension = change.rule());
-  }
-
-  private static void checkRemovable(MemoryStore.Content volume) throws StorageFailure {
-    if (!volume.tags.contains(MemoryStore.MANAGED)) {
-      throw new Refused("%s was not made by Lumeo".formatted(volume.name));
-    }
-    if (volume.open) {
-      throw new StorageFailure.Busy("%s is open".formatted(volume.name));
-    }
-  }
-
-  private Draft trash(Change.Trash change) throws StorageFailure {
-    var volume = volume(change.volume());
-    checkRemovable(volume);
-    var until = now.plus(change.timeToLive()).getEpochSecond();
-    if (tagged(volume, "lumeo.trash=") != null) {
-      return sooner(volume, until);
-    }
-    var tags = new TreeSet<>(volume.tags);
-    tags.add("lumeo.trash=" + volume.name);
-    tags.add("lumeo.trash-until=" + until);
-    return Draft.of(
-        volume.group,
-        "put %s in the trash".formatted(volume.name),
-        () -> {
-          volume.tags = tags;
-          volume.name = "lumeo-trash-" + volume.uuid;
-        });
-  }
-
-  private static Draft sooner(MemoryStore.Content volume, long until) {
-    var before = tagged(volume, "lumeo.trash-until=");
-    if (before != null && until >= Long.parseLong(before)) {
-      return Draft.nothing(volume.group);
-    }
-    return Draft.of(
-        volume.group,
-        "keep %s in the trash no longer than %d".formatted(volume.name, until),
-        () -> {
-          volume.tags.removeIf(tag -> tag.startsWith("lumeo.trash-until="));
-          volume.tags.add("lumeo.trash-until=" + until);
-        });
-  }
-
-  private static @Nullable String tagged(MemoryStore.Content volume, String prefix) {
-    return volume.tags.stream()
-        .filter(tag -> tag.startsWith(prefix))
-        .map(tag -> tag.substring(prefix.length()))
-        .findFirst()
-        .orElse(null);
-  }
-
-  private Draft restore(Change.RestoreFromTrash change) throws StorageFailure {
-    var volume = volume(change.volume());
-    var name = tagged(volume, "lumeo.trash=");
-    if (name == null) {
-      throw new Refused("%s is not in the trash".formatted(volume.name));
-    }
-    checkName(volume.group, name);
-    return Draft.of(
-        volume.group,
-        "take %s out of the trash".formatted(name),
-        () -> {
-          volume.name = name;
-          volume.tags.removeIf(tag -> tag.startsWith("lumeo.trash"));
-        });
-  }
-
-  private Draft purge(Change.Purge change) throws StorageFailure {
-    var volume = volume(change.volume());
-    checkRemovable(volume);
-    if (tagged(volume, ARRIVING) == null) {
-      checkExpired(volume);
-    }
-    return removal(volume);
-  }
-
-  private Draft delete(Change.Delete change) throws StorageFailure {
-    var volume = volume(change.volume());
-    checkRemovable(volume);
-    return removal(volume);
-  }
-
-  private Draft removal(MemoryStore.Content volume) {
-    return Draft.of(
-        volume.group,
-        "remove %s for good".formatted(volume.name),
-        () -> store.volumes.remove(volume.uuid));
-  }
-
-  private void checkExpired(MemoryStore.Content volume) throws Refused {
-    var until = tagged(volume, "lumeo.trash-until=");
-    if (until == null) {
-      throw new Refused("%s is not in the trash".formatted(volume.name));
-    }
-    if (now.getEpochSecond() < Long.parseLong(until)) {
-      throw new Refused("%s stays in the trash until %s".formatted(volume.name, until));
-    }
   }
 }

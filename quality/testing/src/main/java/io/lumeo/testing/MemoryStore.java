@@ -239,26 +239,27 @@ final class MemoryStore {
         addressPrefix == null ? "/dev/%s/%s".formatted(volume.group.name, volume.name) : null;
     var address = addressPrefix == null ? path : addressPrefix + volume.uuid + "/0";
     return new Volume(
-        volume.uuid,
-        volume.name,
-        volume.pool == null ? volume.group.uuid : volume.pool.uuid,
-        volume.kind,
-        volume.sizeBytes,
-        path,
-        data(volume),
-        volume.origin,
-        volume.createdAt,
-        new TreeSet<>(volume.tags),
-        volume.active,
-        volume.open,
-        volume.readOnly,
-        fileSystem(volume),
-        volume.isInvalid()
-            ? new Health(Health.State.INVALID, volume.name + " has overflowed")
-            : Health.ok(),
-        offered(capabilities(volume)),
-        Layout.PLAIN,
-        new Volume.Attributes(volume.active ? address : null, null, null));
+            volume.uuid,
+            volume.name,
+            volume.pool == null ? volume.group.uuid : volume.pool.uuid,
+            volume.kind,
+            volume.sizeBytes,
+            path,
+            data(volume),
+            volume.origin,
+            volume.createdAt,
+            new TreeSet<>(volume.tags),
+            volume.active,
+            volume.open,
+            volume.readOnly,
+            fileSystem(volume),
+            volume.isInvalid()
+                ? new Health(Health.State.INVALID, volume.name + " has overflowed")
+                : Health.ok(),
+            offered(capabilities(volume)),
+            Layout.PLAIN,
+            new Volume.Attributes(volume.active ? address : null, null, null))
+        .resolveAlias();
   }
 
   private static @Nullable Usage data(Content volume) {

@@ -47,7 +47,13 @@ record CopyFromBucket(OperationsSession session, SystemOptions options, boolean 
       var configuration = locator.locate(destination.system()).open().configuration();
       try (var place = LocalOperations.open(session.environment(), configuration, dryRun)) {
         var run = new CopyRun(place.changes(), place.recorder(), session.environment().byHand());
-        var called = name == null ? there.freeName(copy.manifest().snapshot()) : name;
+        var called =
+            name == null
+                ? there.copyName(
+                    copy.manifest().volumeUuid(),
+                    copy.manifest().volume(),
+                    copy.manifest().snapshot())
+                : name;
         lines.add(download(run, bucket, copy, there, called));
       }
     }
@@ -82,13 +88,13 @@ record CopyFromBucket(OperationsSession session, SystemOptions options, boolean 
               manifest.snapshotUuid(),
               "%s to %s".formatted(source, host.name()),
               () -> download.copy(name, run.applier(), progress),
-              done -> "%s, id %s, %s".formatted(source, copy.id(), words(there, done)));
-      return RunLine.done(host.name(), source, words(there, copied));
+              done -> "%s, id %s, %s".formatted(source, copy.id(), words(there, copy, done)));
+      return RunLine.done(host.name(), source, words(there, copy, copied));
     }
   }
 
-  private static String words(CopyTarget there, Copied copied) {
-    var name = there.nameOf(copied.name());
+  private static String words(CopyTarget there, StoredCopy copy, Copied copied) {
+    var name = there.nameOf(copy.manifest().volume() + "@" + copied.name());
     return copied.unchanged()
         ? "unchanged: it is here as %s already".formatted(name)
         : "here as %s: %s fetched, all sums match"

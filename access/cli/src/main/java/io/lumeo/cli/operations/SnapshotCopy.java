@@ -131,7 +131,7 @@ final class SnapshotCopy extends SnapshotCommand {
     try (var progress = session.transferLine(options.output())) {
       var copied = run.copy(job, progress);
       lines.add(source.done(CopyRun.words(job, copied)));
-      return wayBack(source, there, copied.name());
+      return wayBack(source, there, job.nameOf(copied));
     } catch (StorageFailure failure) {
       warnIfTaken(found, source);
       throw failure;
@@ -258,7 +258,7 @@ final class SnapshotCopy extends SnapshotCommand {
         found.inventory(),
         found.snapshot(),
         there,
-        name == null ? there.freeName(found.snapshot().name()) : name,
+        name == null ? there.copyName(found.inventory(), found.snapshot()) : name,
         new TreeSet<>(),
         holder);
   }

@@ -60,12 +60,17 @@ final class MountAddress {
     return storage.find(new Address(Address.systemOf(folder), address.path()));
   }
 
-  /// The name that it is served and recorded under. A plain name is not looked up: a gateway's
-  /// folder has no credentials, and what is mounted must come off when its server has died, too.
+  /// The name that it is recorded under. A plain name is not looked up: a gateway's folder has no
+  /// credentials, and what is mounted must come off when its server has died, too.
   String ownName(Path folder) throws StorageFailure, IOException {
+    return lookUp(folder).map(Volume::storedName).orElse(address.path());
+  }
+
+  /// Empty for a plain name.
+  Optional<Volume> lookUp(Path folder) throws StorageFailure, IOException {
     var path = address.path();
     if (!path.contains("@") && !path.contains("/")) {
-      return path;
+      return Optional.empty();
     }
     var gateway = GatewayFolder.at(folder);
     if (gateway.isPresent() && !gateway.get().hasCredentials()) {
@@ -73,6 +78,6 @@ final class MountAddress {
           "'%s' cannot be looked up, as %s has no administrator's credentials of yours; give the own name of the volume or snapshot, without '@' or '/'"
               .formatted(path, folder));
     }
-    return find(folder).name();
+    return Optional.of(find(folder));
   }
 }

@@ -9,6 +9,7 @@ import io.lumeo.service.mount.Mounts;
 import io.lumeo.service.mount.Tools;
 import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -96,20 +97,35 @@ final class VolumeMount implements Callable<Integer> {
     var volume = IncompleteCopies.check(address.find(change.directory()));
     var data = volume.data();
     return request(
-        volume.name(),
+        volume.storedName(),
+        exportName(volume),
         volume.isSnapshot(),
         data == null || data.usedBytes() > 0 || volume.attributes().externalOrigin() != null);
   }
 
   private Mounts.Request ofCluster(GatewayFolder gateway) throws StorageFailure, IOException {
-    var name = address.ownName(gateway.folder());
-    var export = gateway.inspect(name);
-    return request(name, export.readOnly(), export.written());
+    var volume = address.lookUp(gateway.folder());
+    var name = volume.isPresent() ? volume.get().storedName() : address.ownName(gateway.folder());
+    var exportName = volume.map(VolumeMount::exportName).orElse(name);
+    var export = gateway.inspect(exportName);
+    return request(name, exportName, export.readOnly(), export.written());
   }
 
-  private Mounts.Request request(String name, boolean isSnapshot, boolean written) {
+  /// A snapshot's name alone may be ambiguous.
+  private static String exportName(Volume volume) {
+    return volume.isSnapshot() ? volume.uuid() : volume.name();
+  }
+
+  private Mounts.Request request(String name, String export, boolean isSnapshot, boolean written) {
     return new Mounts.Request(
-        name, mountPoint.toAbsolutePath(), fileSystem, readOnly || isSnapshot, written, suid, dev);
+        name,
+        export,
+        mountPoint.toAbsolutePath(),
+        fileSystem,
+        readOnly || isSnapshot,
+        written,
+        suid,
+        dev);
   }
 
   /// The kernel trusts what a file system says, and the owner of a pool can make it say anything.

@@ -238,7 +238,10 @@ final class SnapshotCommands {
     StorageSession.Lookup<Request> rollback =
         names -> {
           var wanted = to == null ? address : to;
-          var snapshot = names.snapshot(wanted.path());
+          var snapshot =
+              to == null
+                  ? names.snapshot(address.path())
+                  : names.snapshotOf(names.volume(address.path()), to.path());
           StorageCommands.requireShown(names, wanted, snapshot, !options.isConfirmed());
           var volume = to == null ? names.origin(snapshot) : names.volume(address.path());
           boolean keep = !consume && snapshot.kind() != Volume.Kind.CLASSIC_SNAPSHOT;

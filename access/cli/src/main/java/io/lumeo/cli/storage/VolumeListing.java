@@ -283,7 +283,7 @@ final class VolumeListing {
     var snapshots = new HashMap<String, Integer>();
     for (var volume : names.inventory().volumes()) {
       if (NameResolver.isTrashed(volume)) {
-        trashed.merge(ownName(volume), 1, Integer::sum);
+        trashed.merge(formerName(names, volume), 1, Integer::sum);
       }
       if (volume.isSnapshot()) {
         snapshots.merge(volume.name(), 1, Integer::sum);
@@ -293,8 +293,11 @@ final class VolumeListing {
     for (var volume : volumes) {
       var address = names.address(volume).toString();
       // Only the names in the trash tell two of the same former name apart.
-      if (NameResolver.isTrashed(volume) && trashed.getOrDefault(ownName(volume), 0) == 1) {
-        address = address.substring(0, address.length() - volume.name().length()) + ownName(volume);
+      if (NameResolver.isTrashed(volume)
+          && trashed.getOrDefault(formerName(names, volume), 0) == 1) {
+        address =
+            address.substring(0, address.length() - volume.name().length())
+                + formerName(names, volume);
       }
       var origin = names.anyOrigin(volume).orElse(null);
       var from = origin == null ? null : ownName(origin);
@@ -325,6 +328,10 @@ final class VolumeListing {
         volume.attributes().address(),
         OwnTags.trashedUntilIn(volume.tags()).orElse(null),
         volume.uuid());
+  }
+
+  private static String formerName(NameResolver names, Volume trashed) {
+    return names.ownerName(trashed).map(owner -> owner + "@").orElse("") + ownName(trashed);
   }
 
   private static String ownName(Volume volume) {

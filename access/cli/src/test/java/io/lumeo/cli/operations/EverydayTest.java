@@ -211,7 +211,7 @@ class EverydayTest {
     assertThat(device).doesNotExist();
 
     assertThat(lumeo.ok("snapshot copy photos@monday db1:vg/pool"))
-        .contains("1 MiB carried", "restore db1:vg/monday --file PATH");
+        .contains("1 MiB carried", "restore db1:vg/photos@monday --file PATH");
     assertThat(lumeo.connections).contains("db1");
     var carried = new byte[MIB];
     Arrays.fill(carried, (byte) 1);

@@ -148,7 +148,7 @@ class FirstGuessesTest {
     lumeo.ok("volume copy mail " + backup);
     assertThat(lumeo.ok("snapshot list " + backup + ":photos"))
         .hasLineCount(2)
-        .contains(backup + ":photos-");
+        .contains(backup + ":photos@photos-");
 
     var image = folder.resolve("photos.qcow2");
     lumeo.fails(

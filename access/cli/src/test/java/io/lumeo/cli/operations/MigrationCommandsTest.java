@@ -209,7 +209,7 @@ class MigrationCommandsTest {
     lumeo.ok("migration start old:photos %s/elsewhere --dry-run".formatted(folder));
     assertThat(folder.resolve("elsewhere")).doesNotExist();
     lumeo.fails(4, "in that pool already", "migration start old:photos old");
-    lumeo.fails(4, "vg/home", "migration start old:photos here --as home");
+    lumeo.fails(11, "vg/home", "migration start old:photos here --as home");
     assertThat(lumeo.run("migration", "start", "here:data", "new").err()).contains("is not thin");
     lumeo.fails(3, "no migration under way", "migration finish old:photos");
     assertThat(lumeo.ok("migration start old:photos new --dry-run")).startsWith("would");

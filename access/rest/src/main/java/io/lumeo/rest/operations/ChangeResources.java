@@ -287,7 +287,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
   private Change rollBack(NameResolver named, Call call) throws StorageFailure, IOException {
     var wanted = call.body(RestoreRequest.class);
     var volume = named.volume(call.segment("volume"));
-    var snapshot = named.snapshot(wanted.snapshot());
+    var snapshot = named.snapshotOf(volume, wanted.snapshot());
     if (!volume.uuid().equals(snapshot.origin())) {
       requireReach(call, wanted.snapshot());
     }

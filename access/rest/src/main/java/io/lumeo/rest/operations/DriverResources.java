@@ -117,8 +117,8 @@ final class DriverResources implements ResourceGroup {
     var after = call.query("after").orElse("");
     var page =
         all.volumes().stream()
-            .filter(volume -> volume.name().compareTo(after) > 0)
-            .sorted(Comparator.comparing(Volume::name))
+            .filter(volume -> volume.storedName().compareTo(after) > 0)
+            .sorted(Comparator.comparing(Volume::storedName))
             .limit(Page.limit(call))
             .toList();
     return Answer.ok(InventoryPage.of(all, page));

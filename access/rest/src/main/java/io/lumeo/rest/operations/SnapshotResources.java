@@ -172,7 +172,7 @@ final class SnapshotResources implements ResourceGroup {
     var found = find(call);
     var host = systems.member(wanted.system()).setup();
     var there = CopyTarget.on(host, Optional.ofNullable(wanted.pool()));
-    var name = there.freeName(found.snapshot().name());
+    var name = there.copyName(found.inventory(), found.snapshot());
     var holder = CopyRun.holder(host.name());
     var job =
         CopyRun.Job.of(

@@ -11,6 +11,7 @@ import io.lumeo.storage.CommandTarget;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
@@ -24,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A volume or snapshot of any system.
 ///
-/// @param path as people name it: `vg0/home`
+/// @param storedName the name that the system's own tools show
+/// @param path as people name it: `vg0/home`, `vg0/home@monday`
 /// @param pool the name of the pool that it draws from
 /// @param usedBytes of its own space, or null when the system does not say
 /// @param storeSizeBytes of a snapshot with a store of its own; else null
@@ -52,6 +54,7 @@ import org.jspecify.annotations.Nullable;
 public record VolumeView(
     String system,
     String name,
+    String storedName,
     String path,
     String uuid,
     Volume.Kind kind,
@@ -97,12 +100,7 @@ public record VolumeView(
     var facts =
         VolumeSelection.snapshots(inventory, Set.of()).stream()
             .collect(Collectors.toMap(SnapshotFacts::uuid, Function.identity()));
-    var names =
-        inventory.volumes().stream()
-            .collect(
-                Collectors.toMap(
-                    Volume::uuid,
-                    volume -> OwnTags.trashedNameIn(volume.tags()).orElse(volume.name())));
+    var names = new NameResolver(inventory);
     return volume ->
         of(
             inventory,
@@ -118,7 +116,7 @@ public record VolumeView(
       Inventory inventory,
       Volume volume,
       @Nullable SnapshotFacts facts,
-      Map<String, String> names,
+      NameResolver names,
       StatusBoard statuses,
       CommandTarget commands,
       @Nullable Count counted) {
@@ -129,7 +127,8 @@ public record VolumeView(
     return new VolumeView(
         inventory.system(),
         volume.name(),
-        inventory.nameOf(volume),
+        volume.storedName(),
+        names.pathWithPool(volume),
         volume.uuid(),
         volume.kind(),
         volume.isSnapshot(),
@@ -138,7 +137,11 @@ public record VolumeView(
         volume.sizeBytes(),
         used(volume.data()),
         hasStore ? size(volume.data()) : null,
-        volume.origin() == null ? null : names.get(volume.origin()),
+        names
+            .anyOrigin(volume)
+            .map(origin -> OwnTags.trashedNameIn(origin.tags()).orElse(origin.name()))
+            .or(() -> names.ownerName(volume))
+            .orElse(null),
         volume.origin(),
         volume.createdAt(),
         volume.tags().stream().filter(tag -> !OwnTags.isRecord(tag)).toList(),

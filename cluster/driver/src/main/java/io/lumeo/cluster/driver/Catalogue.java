@@ -10,6 +10,7 @@ import java.util.Optional;
 /// reads only those that it names, so it costs the same among 10,000.
 @FunctionalInterface
 interface Catalogue {
+  /// The masters also accept a stored name.
   Optional<VolumeInfo> find(String uuid) throws StorageFailure;
 
   /// The volume or snapshot of that uuid.

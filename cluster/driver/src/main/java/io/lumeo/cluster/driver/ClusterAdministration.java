@@ -19,6 +19,7 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.storage.PlanBuilder;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -276,7 +277,7 @@ public final class ClusterAdministration {
 
   /// See [AdminRequest.Adopt]; returns the uuid of the new volume.
   public String adopt(String found, String name, @Nullable String over) throws StorageFailure {
-    Forms.checkName(name);
+    PlanBuilder.checkPortableName(name);
     var uuid = UUID.randomUUID().toString();
     masters.call("adopt what was found", new AdminRequest.Adopt(found, uuid, name, over));
     return uuid;

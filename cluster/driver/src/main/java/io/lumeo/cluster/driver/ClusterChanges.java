@@ -32,12 +32,13 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
     return draft.plan(system, change, masters.uuid());
   }
 
-  private Drafting draft(Change change, PlanId id, long sequence) throws StorageFailure {
-    return new ClusterPlanner(masters.uuid(), masters::find, new Drafting(id, sequence))
+  private ClusterPlanBuilder draft(Change change, PlanId id, long sequence) throws StorageFailure {
+    return new ClusterPlanner(masters.uuid(), new ClusterPlanBuilder(id, sequence, masters::find))
         .plan(change);
   }
 
-  private static void describe(Explanation.Effect effect, Drafting draft) throws StorageFailure {
+  private static void describe(Explanation.Effect effect, ClusterPlanBuilder draft)
+      throws StorageFailure {
     if (effect.refusal() != null) {
       throw new StorageFailure.Refused(
           "could not %s: %s".formatted(draft.what(), effect.refusal()));
@@ -100,7 +101,7 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
         difference(plan, draft));
   }
 
-  private void submit(Drafting draft) throws StorageFailure {
+  private void submit(ClusterPlanBuilder draft) throws StorageFailure {
     try {
       masters.call(
           draft.what(), new AdminRequest.Submit(draft.id().text(), draft.batch().orElseThrow()));
@@ -111,7 +112,7 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
     }
   }
 
-  private Difference difference(Plan plan, Drafting draft) {
+  private Difference difference(Plan plan, ClusterPlanBuilder draft) {
     try {
       var now = masters.get(draft.volumes().toArray(String[]::new));
       var after = new TreeMap<>(Map.of(Difference.SEQUENCE, now.sequence()));

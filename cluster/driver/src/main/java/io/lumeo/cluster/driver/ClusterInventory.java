@@ -6,6 +6,7 @@ import io.lumeo.cluster.protocol.VolumeInfo;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Capability;
+import io.lumeo.storage.ExportNames;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Layout;
@@ -19,8 +20,6 @@ import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -61,6 +60,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
 
   /// Volumes are in the order of their creation.
   Inventory of(String system, Volumes volumes, Instant now) {
+    var exports = new ExportNames(volumes.volumes().stream().map(VolumeInfo::ref).toList());
     var ordered =
         volumes.volumes().stream()
             .sorted(Comparator.comparing(VolumeInfo::createdAt).thenComparing(VolumeInfo::name));
@@ -69,7 +69,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         system,
         now,
         List.of(pool(volumes.sequence())),
-        ordered.map(this::volume).toList(),
+        ordered.map(volume -> volume(volume, exports).resolveAlias()).toList(),
         List.of(),
         isStale ? List.of(Inventory.STALE) : List.of(),
         isStale);
@@ -108,7 +108,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         UsableSpace.of(status).usage());
   }
 
-  private Volume volume(VolumeInfo volume) {
+  private Volume volume(VolumeInfo volume, ExportNames exports) {
     return new Volume(
         volume.uuid(),
         volume.name(),
@@ -117,7 +117,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         volume.sizeBytes(),
         null,
         usage(volume.sizeBytes(), volume.mappedBytes()),
-        origin(volume),
+        volume.ref().origin(),
         OwnTags.createdIn(volume.tags()).orElse(volume.createdAt()),
         volume.tags(),
         true,
@@ -128,7 +128,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         capabilities(volume),
         new Layout(1, volume.options().replicas()),
         new Volume.Attributes(
-            address(volume),
+            address(volume, exports),
             null,
             null,
             volume.uniqueBytes() < 0 ? null : volume.uniqueBytes(),
@@ -141,12 +141,6 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
       return Volume.Kind.THIN_SNAPSHOT;
     }
     return volume.options().thick() ? Volume.Kind.THICK : Volume.Kind.THIN;
-  }
-
-  /// The masters' origin of a volume changes with a rollback, which would make it look like a clone
-  /// of its own snapshot; and they know nothing of the origin of a copy.
-  static @Nullable String origin(VolumeInfo volume) {
-    return OwnTags.originIn(volume.tags()).orElse(volume.snapshot() ? volume.origin() : null);
   }
 
   private static Health health(VolumeInfo volume) {
@@ -171,7 +165,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
       if (volume.gateway() == null && !volume.trashed()) {
         can.add(Capability.TRIM);
       }
-    } else if (origin(volume) != null && OwnTags.copiedIn(volume.tags()).isEmpty()) {
+    } else if (volume.ref().origin() != null && OwnTags.copiedIn(volume.tags()).isEmpty()) {
       can.add(Capability.ROLL_BACK);
     }
     return can;
@@ -179,7 +173,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
 
   /// At the gateway that has its lease, else at any that is up; by the floating socket if that
   /// leads there.
-  private @Nullable String address(VolumeInfo volume) {
+  private @Nullable String address(VolumeInfo volume, ExportNames exports) {
     if (volume.trashed()) {
       return null;
     }
@@ -189,7 +183,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
             Comparator.comparing((ClusterStatus.Gateway it) -> !it.node().equals(volume.gateway()))
                 .thenComparing(it -> floatingTo(it).isEmpty()))
         .map(gateway -> floatingTo(gateway).orElse(gateway.uri()))
-        .map(uri -> uri.replace("{name}", URLEncoder.encode(volume.name(), StandardCharsets.UTF_8)))
+        .map(uri -> uri.replace("{name}", exports.uriPath(volume.ref())))
         .orElse(null);
   }
 

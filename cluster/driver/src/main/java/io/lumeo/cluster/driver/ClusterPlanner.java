@@ -2,10 +2,10 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.storage.Change;
-import io.lumeo.storage.IncompleteCopies;
-import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.PlanBuilder;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.TrashPlanner;
 import io.lumeo.storage.Words;
 import java.util.List;
 import java.util.TreeSet;
@@ -13,18 +13,19 @@ import java.util.TreeSet;
 /// Plans one change of a cluster's volumes. The same volumes, change and plan id give the same
 /// steps, so a plan is checked before it is applied by making it again.
 ///
-/// Whether a name is free, whether there is space and whether a volume is in use is for the masters
-/// to say: only they can say it at the moment of the change.
+/// Whether there is space and whether a volume is in use is for the masters to say: only they can
+/// say it at the moment of the change.
 ///
 /// @param pool the uuid of the cluster
-record ClusterPlanner(String pool, Catalogue volumes, Drafting draft) {
-  Drafting plan(Change change) throws StorageFailure {
-    for (var uuid : IncompleteCopies.usedBy(change)) {
-      var used = volumes.get(uuid);
-      IncompleteCopies.check(used.name(), used.tags());
-    }
+record ClusterPlanner(String pool, Catalogue volumes, ClusterPlanBuilder draft) {
+  ClusterPlanner(String pool, ClusterPlanBuilder draft) {
+    this(pool, draft.catalog(), draft);
+  }
+
+  ClusterPlanBuilder plan(Change change) throws StorageFailure {
+    draft.checkNoIncompleteCopy(change);
     var creation = new CreationPlans(pool, volumes, draft);
-    var trash = new TrashPlans(volumes, draft);
+    var trash = new TrashPlanner<>(draft);
     return switch (change) {
       case Change.CreateVolume c -> creation.volume(c);
       case Change.CreateSnapshot c -> creation.snapshots(List.of(c));
@@ -36,8 +37,8 @@ record ClusterPlanner(String pool, Catalogue volumes, Drafting draft) {
       case Change.ExtendVolume c -> extend(c);
       case Change.RollBack c -> rollBack(c, creation);
       case Change.Trim c -> trim(c);
-      case Change.Rename c -> rename(c);
-      case Change.SetTags c -> setTags(c);
+      case Change.Rename c -> draft.rename(c);
+      case Change.SetTags c -> draft.setTags(c);
       case Change.Trash c -> trash.trash(c);
       case Change.RestoreFromTrash c -> trash.restore(c);
       case Change.Purge c -> trash.purge(c);
@@ -72,7 +73,7 @@ record ClusterPlanner(String pool, Catalogue volumes, Drafting draft) {
         "a cluster does not see the file system on a volume; extend the volume alone, then let the file system grow where it is mounted");
   }
 
-  private Drafting extend(Change.ExtendVolume change) throws StorageFailure {
+  private ClusterPlanBuilder extend(Change.ExtendVolume change) throws StorageFailure {
     var volume = volumes.writable(change.volume());
     var from = Words.bytes(volume.sizeBytes());
     var to = Words.bytes(change.sizeBytes());
@@ -88,7 +89,7 @@ record ClusterPlanner(String pool, Catalogue volumes, Drafting draft) {
     if (change.sizeBytes() == volume.sizeBytes()) {
       return draft.note("'%s' is as large as that already", volume.name());
     }
-    Forms.checkSize(change.sizeBytes());
+    PlanBuilder.checkSize(change.sizeBytes());
     return draft
         .require("'%s' has %d bytes", volume.name(), volume.sizeBytes())
         .step(
@@ -98,7 +99,8 @@ record ClusterPlanner(String pool, Catalogue volumes, Drafting draft) {
         .note("clients see the new size when they connect anew; its file system stays as it is");
   }
 
-  private Drafting rollBack(Change.RollBack change, CreationPlans creation) throws StorageFailure {
+  private ClusterPlanBuilder rollBack(Change.RollBack change, CreationPlans creation)
+      throws StorageFailure {
     var volume = volumes.writable(change.volume());
     var snapshot = volumes.get(change.snapshot());
     draft.touching(volume).require("'%s' is %s", snapshot.name(), snapshot.uuid());
@@ -119,15 +121,15 @@ record ClusterPlanner(String pool, Catalogue volumes, Drafting draft) {
       draft.note("'%s' has %s then", volume.name(), Words.bytes(snapshot.sizeBytes()));
     }
     if (!change.keepSnapshot()) {
-      OwnTags.checkNotHeld(snapshot.name(), snapshot.tags());
-      draft.delete(snapshot);
+      new TrashPlanner<>(draft).delete(new Change.Delete(snapshot.uuid()));
     }
     return draft;
   }
 
   /// A gateway that was cut off keeps its clients, and would resume its lease when it is back. A
   /// rollback ends that right and is refused under a lease; this one is to the present content.
-  private Drafting shutOutGateways(String uuid, CreationPlans creation) throws StorageFailure {
+  private ClusterPlanBuilder shutOutGateways(String uuid, CreationPlans creation)
+      throws StorageFailure {
     var volume = volumes.writable(uuid);
     var name = "lumeo-fence-" + volume.uuid();
     creation.snapshots(
@@ -141,7 +143,7 @@ record ClusterPlanner(String pool, Catalogue volumes, Drafting draft) {
         .note("its clients so far cannot go on; new ones can connect");
   }
 
-  private Drafting trim(Change.Trim change) throws StorageFailure {
+  private ClusterPlanBuilder trim(Change.Trim change) throws StorageFailure {
     var volume = volumes.writable(change.volume());
     return draft
         .touching(volume)
@@ -150,49 +152,5 @@ record ClusterPlanner(String pool, Catalogue volumes, Drafting draft) {
         .note("no client can use it meanwhile")
         .note(
             "what a file system has freed and not zeroed it gives back itself: fstrim where it is mounted");
-  }
-
-  private Drafting rename(Change.Rename change) throws StorageFailure {
-    var volume = volumes.get(change.volume());
-    var name = change.newName();
-    draft.touching(volume);
-    if (volume.name().equals(name)) {
-      return draft.note("'%s' is called so already", name);
-    }
-    OwnTags.checkNotInTrash(volume.tags());
-    Forms.checkName(name);
-    return draft
-        .step(
-            "rename '%s' to '%s'".formatted(volume.name(), name),
-            new VolumeChange.Update(volume.uuid(), name, List.of(), List.of(), null, null))
-        .expect("'%s' is called '%s'", volume.name(), name)
-        .note("clients that are connected stay so; who connects anew uses the new name");
-  }
-
-  private Drafting setTags(Change.SetTags change) throws StorageFailure {
-    var volume = volumes.get(change.volume());
-    OwnTags.checkNotReserved(change.add());
-    OwnTags.checkNotReserved(change.remove());
-    Forms.checkTags(change.add());
-    var tags = new TreeSet<>(volume.tags());
-    tags.removeAll(change.remove());
-    tags.addAll(change.add());
-    draft.touching(volume);
-    if (tags.equals(volume.tags())) {
-      return draft.note("the tags of '%s' are so already", volume.name());
-    }
-    var removed = change.remove().stream().filter(tag -> !tags.contains(tag)).toList();
-    draft.step(
-        "change the tags of '%s'".formatted(volume.name()),
-        new VolumeChange.Update(
-            volume.uuid(), null, List.copyOf(change.add()), removed, null, null));
-    var holder = OwnTags.holderIn(change.add());
-    if (holder.isPresent()) {
-      return draft.expect("'%s' is held by %s", volume.name(), holder.get());
-    }
-    var former = OwnTags.holderIn(removed);
-    return former.isPresent()
-        ? draft.expect("'%s' is released by %s", volume.name(), former.get())
-        : draft.expect("'%s' has %s", volume.name(), OwnTags.inWords(tags));
   }
 }

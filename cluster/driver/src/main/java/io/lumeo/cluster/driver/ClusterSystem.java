@@ -258,7 +258,7 @@ final class ClusterSystem implements StorageSystem {
     }
     var pool = look.inventory().pools().getFirst();
     return new ClusterPlanner(
-            pool.uuid(), catalogue(look), new Drafting(newPlanId(), pool.sequence()))
+            pool.uuid(), new ClusterPlanBuilder(newPlanId(), pool.sequence(), catalogue(look)))
         .plan(change)
         .plan(name, change, pool.uuid());
   }

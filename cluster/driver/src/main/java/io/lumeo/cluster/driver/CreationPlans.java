@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.VolumeInfo;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.CloneInspector;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.PlanBuilder;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.util.ArrayList;
@@ -16,26 +17,26 @@ import org.jspecify.annotations.Nullable;
 /// Plans that make something: volumes, snapshots, clones, and copies from other systems.
 ///
 /// @param pool the uuid of the cluster
-record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
-  Drafting volume(Change.CreateVolume change) throws StorageFailure {
+record CreationPlans(String pool, Catalogue volumes, ClusterPlanBuilder draft) {
+  ClusterPlanBuilder volume(Change.CreateVolume change) throws StorageFailure {
     if (change.keyFile() != null
         || change.externalOrigin() != null
         || isQuota(change.quotaBytes())) {
       throw unsupportedAttribute();
     }
     checkPool(change.pool());
-    OwnTags.checkOfNew(change.tags());
+
     return create(
         change.name(),
         change.sizeBytes(),
         VolumeOptions.ofNew(change.options()),
-        draft.newTags(change.tags(), null));
+        draft.newVolume(change.name(), change.tags()).tags());
   }
 
-  private Drafting create(
+  private ClusterPlanBuilder create(
       String name, long sizeBytes, VolumeChange.Options options, SortedSet<String> tags)
       throws StorageFailure {
-    Forms.checkSize(sizeBytes);
+    PlanBuilder.checkSize(sizeBytes);
     var size = Words.bytes(sizeBytes);
     return draft
         .step(
@@ -44,7 +45,7 @@ record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
         .expect("an empty volume '%s' of %s", name, size);
   }
 
-  Drafting snapshots(List<Change.CreateSnapshot> changes) throws StorageFailure {
+  ClusterPlanBuilder snapshots(List<Change.CreateSnapshot> changes) throws StorageFailure {
     var snapshots = new ArrayList<VolumeChange.SnapshotOf>();
     var title = "take %d snapshots at one instant".formatted(changes.size());
     for (var change : changes) {
@@ -52,12 +53,14 @@ record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
         throw new StorageFailure.Unsupported(
             "the snapshots of a cluster are thin and need no store; leave the store's size out");
       }
-      OwnTags.checkOfNew(change.tags());
+
       var origin = volumes.get(change.volume());
       var name = change.name();
-      var tags = draft.newTags(OwnTags.withInherited(change.tags(), origin.tags()), origin.uuid());
-      tags.add(OwnTags.sequence(draft.sequence()));
-      snapshots.add(new VolumeChange.SnapshotOf(origin.uuid(), draft.made(name), name, tags));
+      var naming = draft.newSnapshot(origin.uuid(), name, change.tags());
+      naming.tags().add(OwnTags.sequence(draft.sequence()));
+      snapshots.add(
+          new VolumeChange.SnapshotOf(
+              origin.uuid(), draft.made(naming.storedName()), naming.storedName(), naming.tags()));
       draft.touching(origin).expect("a snapshot '%s' of '%s'", name, origin.name());
       if (changes.size() == 1) {
         title = "take snapshot '%s' of '%s'".formatted(name, origin.name());
@@ -66,23 +69,20 @@ record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
     return draft.step(title, new VolumeChange.Snapshot(snapshots));
   }
 
-  Drafting cloneOf(Change.CreateClone change) throws StorageFailure {
+  ClusterPlanBuilder cloneOf(Change.CreateClone change) throws StorageFailure {
     if (isQuota(change.quotaBytes())) {
       throw unsupportedAttribute();
     }
     var isThrowAway = CloneInspector.isOfInspection(change);
-    if (!isThrowAway) {
-      OwnTags.checkOfNew(change.tags());
-    }
+
     var source = volumes.get(change.source());
-    var tags = draft.newTags(OwnTags.withInherited(change.tags(), source.tags()), source.uuid());
-    tags.add(OwnTags.CLONE);
+    var tags = draft.newClone(change).tags();
     var thick = isThrowAway ? Boolean.FALSE : VolumeOptions.isCloneThick(change.options());
     return share(source, change.name(), thick, tags)
         .expect("a writable clone '%s' of '%s'", change.name(), source.name());
   }
 
-  private Drafting share(
+  private ClusterPlanBuilder share(
       VolumeInfo source, String name, @Nullable Boolean thick, SortedSet<String> tags)
       throws StorageFailure {
     return draft
@@ -93,32 +93,23 @@ record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
   }
 
   /// A copy begins as a clone of the previous one, and is tagged as arriving until it is complete.
-  Drafting beginCopy(Change.BeginCopy change) throws StorageFailure {
+  ClusterPlanBuilder beginCopy(Change.BeginCopy change) throws StorageFailure {
     checkPool(change.pool());
-    OwnTags.checkOfNew(change.tags());
-    var tags = draft.newTags(change.tags(), change.origin());
-    tags.add(OwnTags.copy(change.snapshot()));
-    tags.add(OwnTags.created(change.createdAt()));
+
+    var copy = draft.newCopy(change);
     if (change.base() == null) {
-      tags.add(OwnTags.arriving(null));
-      return create(change.name(), change.sizeBytes(), VolumeOptions.ofNew(Map.of()), tags);
+      return create(
+          copy.storedName(), change.sizeBytes(), VolumeOptions.ofNew(Map.of()), copy.tags());
     }
     var base = volumes.get(change.base());
-    var copied = OwnTags.copiedIn(base.tags());
-    if (!base.snapshot()) {
-      throw new StorageFailure.Refused(
-          "'%s' is no whole copy of a snapshot, so nothing can be built on it"
-              .formatted(base.name()));
-    }
-    tags.add(OwnTags.arriving(copied.orElse(base.uuid())));
-    return share(base, change.name(), false, tags)
+    return share(base, copy.storedName(), false, copy.tags())
         .expect(
             "a volume '%s' that begins as '%s', which a copy is written to",
             change.name(), base.name());
   }
 
   /// Makes a copy read-only and, if `complete`, removes the tag that marks it as incomplete.
-  Drafting sealCopy(String uuid, boolean complete) throws StorageFailure {
+  ClusterPlanBuilder sealCopy(String uuid, boolean complete) throws StorageFailure {
     var volume = volumes.get(uuid);
     var arriving = volume.tags().stream().filter(tag -> OwnTags.isArriving(List.of(tag))).toList();
     draft.touching(volume);

@@ -120,7 +120,12 @@ public final class Gateway implements Service {
 
   /// The volumes and snapshots that can be attached, as far as any master knows.
   public CompletableFuture<List<VolumeInfo>> list() {
-    return around.onLoop(() -> list(null, new ArrayList<>()));
+    return around.onLoop(() -> list(true, null, new ArrayList<>()));
+  }
+
+  /// The same from the leader: an outdated name could select the wrong snapshot.
+  CompletableFuture<List<VolumeInfo>> listCurrent() {
+    return around.onLoop(() -> list(false, null, new ArrayList<>()));
   }
 
   /// Flushes all volumes, gives their leases back and ends the heartbeats. It does not complete
@@ -318,16 +323,17 @@ public final class Gateway implements Service {
     });
   }
 
-  private CompletableFuture<List<VolumeInfo>> list(@Nullable String after, List<VolumeInfo> found) {
+  private CompletableFuture<List<VolumeInfo>> list(
+      boolean stale, @Nullable String after, List<VolumeInfo> found) {
     return around.then(
-        around.askMaster(new AdminRequest.ListVolumes(after, PAGE_VOLUMES, true)),
+        around.askMaster(new AdminRequest.ListVolumes(after, PAGE_VOLUMES, stale)),
         page -> {
           page.volumes().stream()
               .filter(volume -> !volume.trashed() && !VolumeInfo.isIncompleteCopy(volume.tags()))
               .forEach(found::add);
           return page.volumes().isEmpty()
               ? CompletableFuture.completedFuture(found)
-              : list(page.volumes().getLast().uuid(), found);
+              : list(stale, page.volumes().getLast().uuid(), found);
         });
   }
 

@@ -6,11 +6,13 @@ import io.lumeo.cluster.protocol.VolumeInfo;
 import io.lumeo.nbd.Export;
 import io.lumeo.nbd.ExportInfo;
 import io.lumeo.nbd.Exports;
+import io.lumeo.storage.ExportNames;
+import io.lumeo.storage.VolumeRef;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 
-/// The volumes and snapshots of a cluster as NBD exports, each by its name or uuid.
+/// The volumes and snapshots of a cluster as NBD exports, each by its [ExportNames].
 ///
 /// All connections to a volume share one attachment, so a flush on any covers them all. A client of
 /// a volume that another gateway serves waits for the takeover, and is refused with that gateway's
@@ -39,7 +41,25 @@ public final class GatewayExports implements Exports {
     if (Segment.isHidden(name)) {
       throw new StorageException.NotFound("there is no volume " + name);
     }
-    return new VolumeExport(gateway.attach(name).honouringAsyncWal());
+    return new VolumeExport(attach(name).honouringAsyncWal());
+  }
+
+  /// Only the name of a snapshot is looked up in the list of all volumes. Clients of a volume that
+  /// is attached can thus connect while no master answers.
+  private ReplicatedVolume attach(String name) throws IOException {
+    try {
+      var volume = gateway.attach(name);
+      if (!volume.isReadOnly() || !volume.name().equals(name)) {
+        return volume;
+      }
+      volume.close();
+    } catch (StorageException.NotFound _) {
+      // It may be VOLUME@SNAPSHOT. If not, the second attempt reports the same error.
+    }
+    var names =
+        new ExportNames(
+            Blocking.await(gateway.listCurrent()).stream().map(VolumeInfo::ref).toList());
+    return gateway.attach(names.find(name).map(VolumeRef::uuid).orElse(name));
   }
 
   private static String describe(boolean snapshot) {

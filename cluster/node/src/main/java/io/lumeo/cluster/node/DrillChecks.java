@@ -96,7 +96,7 @@ record DrillChecks(DataBackup backup, ClusterState saved, AdminClient admin, Pro
       var slots = saved.slots(volume.uuid(), 0, Integer.MAX_VALUE);
       compareTable(volume, slots);
       if (!volume.trashed() && !VolumeInfo.isIncompleteCopy(volume.tags())) {
-        try (var device = NbdClient.connect(UnixDomainSocketAddress.of(socket), volume.name())) {
+        try (var device = NbdClient.connect(UnixDomainSocketAddress.of(socket), volume.uuid())) {
           require(device.sizeBytes() == volume.sizeBytes(), volume.name() + " has another size");
           compareFirstExtent(volume, slots, device);
         }

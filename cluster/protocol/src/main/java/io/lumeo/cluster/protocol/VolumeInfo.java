@@ -1,5 +1,7 @@
 package io.lumeo.cluster.protocol;
 
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.VolumeRef;
 import java.time.Instant;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -35,5 +37,12 @@ public record VolumeInfo(
   /// it; only the command that writes it attaches it.
   public static boolean isIncompleteCopy(SortedSet<String> tags) {
     return tags.stream().anyMatch(tag -> tag.startsWith("lumeo.arriving="));
+  }
+
+  /// This volume for the rules of the storage model. Its origin is that in its tags: [#origin]
+  /// changes with a rollback, and is unknown for a copy.
+  public VolumeRef ref() {
+    return new VolumeRef(
+        uuid, name, snapshot, OwnTags.originIn(tags).orElse(snapshot ? origin : null), tags);
   }
 }

@@ -176,7 +176,7 @@ public final class Observations {
         pool.isPresent() && pool.get().isThin()
             ? labels(inventory, pool.get())
             : Map.of("host", inventory.system(), "vg", pool.map(Pool::name).orElse(""), "pool", "");
-    return with(place, "lv", volume.name());
+    return with(place, "lv", volume.storedName());
   }
 
   /// An instant as the value of a timestamp metric.

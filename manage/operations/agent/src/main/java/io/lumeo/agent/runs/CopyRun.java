@@ -23,7 +23,6 @@ import io.lumeo.storage.Volume;
 import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.SortedSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -57,7 +56,7 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
         SortedSet<String> tags,
         String holder)
         throws Refused {
-      var name = inventory.nameOf(snapshot);
+      var name = inventory.distinctNameOf(snapshot);
       if (snapshot.pool().equals(to.pool().uuid())) {
         throw new Refused(
             "%s is in that pool itself, and whatever happens to it happens to a copy there; name another pool"
@@ -70,9 +69,14 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
     }
 
     private static String volumeOf(Inventory inventory, Volume snapshot) {
-      var origin = snapshot.origin();
-      return inventory.nameOf(
-          Optional.ofNullable(origin).flatMap(inventory::volume).orElse(snapshot));
+      var path = inventory.nameOf(snapshot);
+      return path.substring(0, path.lastIndexOf('/') + 1)
+          + SnapshotCopier.volumeName(inventory, snapshot);
+    }
+
+    /// `VOLUME@SNAPSHOT` of the copy that this job has made.
+    public String nameOf(Copied copied) {
+      return OwnTags.copiedVolumeIn(request.tags()).orElseThrow() + "@" + copied.name();
     }
 
     private String title() {
@@ -114,7 +118,8 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
 
   /// What was done.
   public static String words(Job job, Copied copied) {
-    var place = "on %s as %s".formatted(job.to().host().name(), job.to().nameOf(copied.name()));
+    var place =
+        "on %s as %s".formatted(job.to().host().name(), job.to().nameOf(job.nameOf(copied)));
     var bytes = Words.bytes(copied.carriedBytes());
     var outcome =
         copied.unchanged()
@@ -188,7 +193,7 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
     var different =
         results.stream()
             .filter(result -> !result.equal())
-            .map(result -> to.nameOf(result.pair().copy().name()))
+            .map(result -> to.inventory().distinctNameOf(result.pair().copy()))
             .toList();
     if (!different.isEmpty()) {
       throw new StorageFailure.Damaged(divergence(to, different));

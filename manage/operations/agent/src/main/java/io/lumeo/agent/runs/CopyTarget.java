@@ -1,13 +1,17 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.HostSetup;
+import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.Volume;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// The destination host and pool of snapshot copies.
@@ -76,17 +80,41 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
 
   /// The wanted name, or a similar one that is valid and free there.
   public String freeName(String wanted) {
+    return freeName(wanted, _ -> true);
+  }
+
+  /// The name for a copy of a snapshot in `source`: its own, unless that `VOLUME@SNAPSHOT` is
+  /// taken.
+  public String copyName(Inventory source, Volume snapshot) {
+    return copyName(
+        SnapshotCopier.originOf(snapshot),
+        SnapshotCopier.volumeName(source, snapshot),
+        snapshot.name());
+  }
+
+  /// The same by the uuid and name of the volume, and the name of the snapshot.
+  public String copyName(String volumeUuid, String volume, String snapshot) {
+    var names = new NameResolver(inventory);
+    return freeName(
+        snapshot,
+        other ->
+            volumeUuid.equals(other.origin())
+                || names.ownerName(other).filter(volume::equals).isPresent());
+  }
+
+  private String freeName(String wanted, Predicate<Volume> competes) {
+    var taken =
+        inventory.volumes().stream()
+            .filter(competes)
+            .filter(volume -> inventory.nameOf(volume).equals(nameOf(volume.storedName())))
+            .map(Volume::name)
+            .collect(Collectors.toSet());
     var full = wanted.replaceAll("[^A-Za-z0-9+_.-]", "_");
     var name = inventory.snapshotNames(pool.uuid()).safe(full.replaceFirst("^-+", ""));
     var free = name;
-    for (int number = 2; isTaken(free); number++) {
+    for (int number = 2; taken.contains(free); number++) {
       free = name + "." + number;
     }
     return free;
-  }
-
-  private boolean isTaken(String name) {
-    return inventory.volumes().stream()
-        .anyMatch(volume -> inventory.nameOf(volume).equals(nameOf(name)));
   }
 }

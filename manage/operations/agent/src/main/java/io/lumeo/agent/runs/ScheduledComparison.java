@@ -75,7 +75,7 @@ record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettin
     var diverged =
         there.inventory().volumes().stream()
             .filter(this::isDiverged)
-            .map(copy -> there.nameOf(copy.name()))
+            .map(copy -> there.inventory().distinctNameOf(copy))
             .toList();
     if (!diverged.isEmpty()) {
       problems.add(CopyRun.divergence(there, diverged));

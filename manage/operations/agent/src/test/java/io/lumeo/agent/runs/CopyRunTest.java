@@ -106,7 +106,7 @@ class CopyRunTest {
         .isEqualTo("carry 1 MiB, what differs from monday");
     var second = copy(tuesday);
     assertThat(CopyRun.words(job, second))
-        .isEqualTo("on backup as vg1/alpha.tuesday: 1 MiB carried, what differs from monday");
+        .isEqualTo("on backup as vg1/home@alpha.tuesday: 1 MiB carried, what differs from monday");
     assertThat(alpha.holdsSame(tuesday.uuid(), backup, second.volume())).isTrue();
     assertThat(alpha.holdsSame(monday.uuid(), backup, first.volume())).isTrue();
     assertThat(alpha.contents().volumes().stream().filter(CopyRunTest::isHeld).map(Volume::name))
@@ -136,7 +136,7 @@ class CopyRunTest {
     var again = run().copy(job, Progress.none());
     assertThat(again.volume()).isEqualTo(first.volume());
     assertThat(CopyRun.words(job, again))
-        .isEqualTo("unchanged: it is on backup as vg1/alpha.monday already");
+        .isEqualTo("unchanged: it is on backup as vg1/home@alpha.monday already");
     assertThat(backup.applied()).hasSize(applied);
   }
 

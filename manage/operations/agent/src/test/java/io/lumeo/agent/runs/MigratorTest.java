@@ -244,8 +244,13 @@ class MigratorTest implements Migrator.Site {
     migrator().snapshot(sides);
     var pool = CopyTarget.on(sides.target(), Optional.empty()).pool().uuid();
     var tags = new TreeSet<>(List.of(OwnTags.VERIFY));
-    far.apply(far.plan(new Change.CreateVolume(pool, "looked-into", GIB, tags)), Progress.none());
-    var clone = far.contents().volumes().getFirst().uuid();
+    var source =
+        far.apply(
+            far.plan(new Change.CreateVolume(pool, "looked-into", GIB, new TreeSet<>())),
+            Progress.none());
+    var inspection =
+        new Change.CreateClone(source.volumes().getFirst(), "lumeo-verify-1", true, tags);
+    var clone = far.apply(far.plan(inspection), Progress.none()).volumes().getFirst();
     var own = unfinished(new Change.Purge("half a copy"), pool);
     var ended = new ArrayList<UnfinishedPlan>();
     var system =

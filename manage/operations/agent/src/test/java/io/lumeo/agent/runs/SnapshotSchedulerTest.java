@@ -593,10 +593,15 @@ class SnapshotSchedulerTest {
 
     // The name of the second is taken, so the first goes again.
     at("2026-03-03T00:00:00Z");
-    system.thinVolume("thin", "mail-pair-20260303T010000Z", GIB);
+    var second = system.contents().volume("vg0/mail").orElseThrow().uuid();
+    var taken =
+        new Change.CreateSnapshot(
+            second, "mail-pair-20260303T010000Z", null, false, true, new TreeSet<>());
+    system.apply(system.plan(taken), Progress.none());
     at("2026-03-03T01:00:00Z");
     protection().round(together());
-    assertThat(names()).hasSize(2);
+    assertThat(names())
+        .containsExactly("home-pair-20260302T010000Z", "mail-pair-20260302T010000Z", taken.name());
     assertThat(place.records("snapshot.purge").getLast().entry().reason())
         .contains("its group is not complete: vg0/mail failed");
   }

@@ -42,7 +42,7 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Row> 
       return new Row(
           template,
           volume.uuid(),
-          volume.name(),
+          volume.storedName(),
           volume.origin(),
           volume.createdAt(),
           data == null ? 0 : data.usedBytes(),
@@ -114,7 +114,7 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Row> 
   List<Volume> volumes() {
     var volumes = new ArrayList<Volume>(rows.size());
     for (var row : rows) {
-      volumes.add(row.filling(templates.get(row.template())));
+      volumes.add(row.filling(templates.get(row.template())).resolveAlias());
     }
     return volumes;
   }

@@ -1,24 +1,24 @@
 package io.lumeo.service.client;
 
-import io.lumeo.storage.IoFailures;
-import io.lumeo.storage.CloneInspector;
-import io.lumeo.storage.BlockDeviceParts;
 import static io.lumeo.service.client.ServerClient.SYSTEM;
 import static io.lumeo.service.client.ServerClient.encode;
 
+import io.lumeo.pools.OpenPool;
 import io.lumeo.service.client.DriverBodies.Details;
 import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
 import io.lumeo.service.client.DriverBodies.UsageRequest;
 import io.lumeo.service.client.DriverBodies.UsageView;
+import io.lumeo.storage.BlockDeviceParts;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangedExtent;
+import io.lumeo.storage.CloneInspector;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.IoFailures;
 import io.lumeo.storage.Outcome;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Progress;
@@ -72,7 +72,7 @@ record RemoteSystem(
       var first = page.system();
       var volumes = new ArrayList<>(page.volumes());
       while (page.rows().size() == ServerClient.PAGE) {
-        page = page(volumes.getLast().name());
+        page = page(volumes.getLast().storedName());
         volumes.addAll(page.volumes());
       }
       var last = page.system();
@@ -189,9 +189,12 @@ record RemoteSystem(
                     "there is no volume %s in the pool; look at the inventory"
                         .formatted(Words.printable(volume))));
     BlockDeviceParts.checkAccess(found.name(), found.tags(), writable);
-    var prefix = OwnTags.isArriving(found.tags()) ? BlockDeviceParts.INCOMPLETE_EXPORT_PREFIX : "";
+    var export =
+        found.isIncompleteCopy()
+            ? OpenPool.INCOMPLETE_EXPORT_PREFIX + found.storedName()
+            : found.uuid();
     try {
-      return new BlockDeviceParts(found.name(), server.open(prefix + found.name()), () -> {}, parts);
+      return new BlockDeviceParts(found.name(), server.open(export), () -> {}, parts);
     } catch (IOException e) {
       throw IoFailures.of("open a volume of " + name, e);
     }

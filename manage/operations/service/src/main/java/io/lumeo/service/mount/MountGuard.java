@@ -41,17 +41,17 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
     if (!uuids.isEmpty() && MountRecords.mayExist(directory)) {
       for (var volume : system.outline().volumes()) {
         if (uuids.contains(volume.uuid())) {
-          requireUnmounted(volume.name());
+          requireUnmounted(volume.storedName());
         }
       }
     }
     if (change instanceof Change.SendPoolMessage message && MountRecords.mayExist(directory)) {
       for (var volume : system.outline().volumes()) {
         // A message names the device by its number, which only the details have.
-        if (mountPoint(volume.name()).isPresent()
+        if (mountPoint(volume.storedName()).isPresent()
             && system.details(volume.uuid()).get("id") instanceof Number id
             && message.deletes(id.longValue())) {
-          requireUnmounted(volume.name());
+          requireUnmounted(volume.storedName());
         }
       }
     }

@@ -52,11 +52,14 @@ public final class Mounts {
 
   /// What to mount, where, and what to make when it is new.
   ///
+  /// @param name the stored name, under which the mount is recorded
+  /// @param export its NBD export name
   /// @param written whether the volume holds anything, recognized or not, or shows what a file does
   /// @param suid whether set-user-ID bits and file capabilities take effect
   /// @param dev whether device files can be opened
   public record Request(
       String name,
+      String export,
       Path mountPoint,
       @Nullable FileSystemType fileSystem,
       boolean readOnly,
@@ -77,7 +80,7 @@ public final class Mounts {
             request.readOnly(),
             records.bootId());
     try {
-      mount = attach(socket, mount);
+      mount = attach(socket, request.export(), mount);
       var type = fileSystem(request, device(mount));
       tools.require(MOUNT, mountCommand(request, mount, type));
       return mount;
@@ -162,18 +165,17 @@ public final class Mounts {
   }
 
   /// Makes a block device of the volume.
-  private Mount attach(String socket, Mount mount) throws IOException {
+  private Mount attach(String socket, String export, Mount mount) throws IOException {
     return nbdDevices.exist() && gateway.isEmpty()
-        ? attachNbd(socket, mount)
-        : attachLoop(socket, mount);
+        ? attachNbd(socket, export, mount)
+        : attachLoop(socket, export, mount);
   }
 
-  private Mount attachNbd(String socket, Mount mount) throws IOException {
+  private Mount attachNbd(String socket, String export, Mount mount) throws IOException {
     var device = nbdDevices.free();
     var attached = records.write(mount.withDevice(device));
     var command =
-        new ArrayList<>(
-            List.of("nbd-client", "-unix", socket, "-N", mount.volume(), device, "-persist"));
+        new ArrayList<>(List.of("nbd-client", "-unix", socket, "-N", export, device, "-persist"));
     if (mount.readOnly()) {
       command.add("-R");
     }
@@ -196,8 +198,8 @@ public final class Mounts {
     }
   }
 
-  private Mount attachLoop(String socket, Mount mount) throws IOException {
-    var shown = showAsFile(socket, mount);
+  private Mount attachLoop(String socket, String export, Mount mount) throws IOException {
+    var shown = showAsFile(socket, export, mount);
     var command = new ArrayList<>(List.of("losetup", "--find", "--show"));
     if (mount.readOnly()) {
       command.add("--read-only");
@@ -206,14 +208,14 @@ public final class Mounts {
     return records.write(shown.withDevice(tools.require(MOUNT, command)));
   }
 
-  private Mount showAsFile(String socket, Mount mount) throws IOException {
+  private Mount showAsFile(String socket, String export, Mount mount) throws IOException {
     var fuse = Files.createTempDirectory("lumeo-volume-");
     var planned = note(mount.withFuse(fuse.toString(), null), fuse);
     var program = gateway.isPresent() ? FuseProgram.QEMU : FuseProgram.NBDFUSE;
     long running =
         program.start(
             tools,
-            new FuseProgram.Export(socket, mount.volume(), disk(planned), mount.readOnly()),
+            new FuseProgram.Export(socket, export, disk(planned), mount.readOnly()),
             pid -> records.write(mount.withFuse(fuse.toString(), pid)));
     return mount.withFuse(fuse.toString(), running);
   }

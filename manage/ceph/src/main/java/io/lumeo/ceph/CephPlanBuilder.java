@@ -7,51 +7,40 @@ import io.lumeo.storage.Draft;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Plan;
+import io.lumeo.storage.PlanBuilder;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.AlreadyExists;
-import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.Units;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.VolumeRef;
+import io.lumeo.storage.VolumeUpdate;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Builds the plan of one change, as seen from one of its namespaces. Its texts are
-/// [String#formatted] formats.
-@SuppressWarnings("AnnotateFormatMethod")
-final class Drafting {
-  private static final Pattern NAME =
-      Pattern.compile("(?!\\.\\.?$)[A-Za-z0-9+_.][A-Za-z0-9+_.-]{0,126}");
-  private static final Pattern TAG = Pattern.compile("[A-Za-z0-9+_.:/=@-]{1,255}");
-
-  private final PlanId id;
+/// The planning primitives of Ceph, in one RBD namespace.
+///
+/// Ceph's own trash takes no snapshots, so Lumeo does not put anything there. Images that others
+/// have put there can be restored and removed.
+final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
   private final CephClient client;
+  private final Witness witness;
   private final Listing listing;
   private final Sheet sheet;
 
-  /// What all namespaces of a plan write on.
+  /// Shared by all builders of a plan.
   private static final class Sheet {
     final String inspectorTag;
     final List<Listing> listings;
-    final List<String> preconditions = new ArrayList<>();
-    final List<Plan.Step> shown = new ArrayList<>();
-    final List<Step> steps = new ArrayList<>();
-    final List<String> expected = new ArrayList<>();
-    final List<String> notes = new ArrayList<>();
-    final SortedSet<String> volumes = new TreeSet<>();
-    final Set<String> newSpecs = new HashSet<>();
+    final Map<String, CephPlanBuilder> byImage = new HashMap<>();
     final List<Item> touched = new ArrayList<>();
     int temporaryNames;
 
@@ -62,25 +51,121 @@ final class Drafting {
   }
 
   /// @param listings that of the plan's own namespace first
-  Drafting(PlanId id, CephClient client, String inspectorTag, List<Listing> listings) {
-    this(id, client, listings.getFirst(), new Sheet(inspectorTag, listings));
-  }
-
-  private Drafting(PlanId id, CephClient client, Listing listing, Sheet sheet) {
-    this.id = id;
+  CephPlanBuilder(
+      PlanId id, CephClient client, Witness witness, String inspectorTag, List<Listing> listings) {
+    super(id);
     this.client = client;
-    this.listing = listing;
-    this.sheet = sheet;
+    this.witness = witness;
+    this.listing = listings.getFirst();
+    this.sheet = new Sheet(inspectorTag, listings);
   }
 
-  /// The same plan from the namespace of that volume.
-  Drafting at(String uuid) {
-    var other = sheet.listings.stream().filter(it -> it.has(uuid)).findFirst().orElse(listing);
-    return new Drafting(id, client, other, sheet);
+  private CephPlanBuilder(CephPlanBuilder plan, String image) {
+    super(plan);
+    client = plan.client;
+    witness = plan.witness;
+    sheet = plan.sheet;
+    listing = sheet.listings.stream().filter(it -> it.has(image)).findFirst().orElse(plan.listing);
   }
 
-  PlanId id() {
-    return id;
+  /// The builder of the same plan for the snapshots of an image, which may be in another namespace.
+  CephPlanBuilder at(String uuid) {
+    return sheet.byImage.computeIfAbsent(uuid, _ -> new CephPlanBuilder(this, uuid));
+  }
+
+  @Override
+  protected VolumeRef volume(String uuid) throws StorageFailure {
+    var there = at(uuid).listing;
+    return there.ref(there.get(uuid));
+  }
+
+  @Override
+  protected Optional<VolumeRef> findByName(String storedName, @Nullable String owner) {
+    return listing.findByName(storedName, owner);
+  }
+
+  @Override
+  protected boolean isInNativeTrash(String uuid) throws StorageFailure {
+    return listing.get(uuid).image().inCephsTrash();
+  }
+
+  @Override
+  protected void checkRemovable(String uuid) throws StorageFailure {
+    var item = listing.get(uuid);
+    if (!item.isRemovable()) {
+      throw new Refused(
+          "'%s' lacks the tag lumeo.managed: somebody else made it and may count on it; remove it with rbd"
+              .formatted(item.name()));
+    }
+    witness.checkIdle(item);
+  }
+
+  @Override
+  protected void update(VolumeUpdate update) throws StorageFailure {
+    var item = touch(update.uuid());
+    var name = update.storedName();
+    var old = item.label();
+    var tags = new TreeSet<>(old.tags());
+    tags.removeAll(update.removedTags());
+    tags.addAll(update.addedTags());
+    if (item.isSnapshot()) {
+      tags.remove(Item.PROTECTED);
+    }
+    var label =
+        new Label(
+            tags, old.uuid(), old.name() == null ? null : name, old.createdAt(), old.hidden());
+    if (!label.equals(old)) {
+      label(item, label);
+    }
+    if (update.leavesTrash() && item.image().inCephsTrash()) {
+      step(
+          update.title(),
+          Step.Action.RESTORE,
+          item,
+          "",
+          client.rbd("trash", "restore", "--image", name, spec(item.image().id())));
+    } else if (update.renames() && old.name() == null) {
+      if (witness.mapping(item).isPresent()) {
+        witness.checkIdle(item); // its device would keep the old name
+      }
+      renameInCeph(item, name);
+    }
+    boolean protect = update.tags().contains(Item.PROTECTED);
+    if (item.isSnapshot() && protect != item.tags().contains(Item.PROTECTED)) {
+      step(
+          "change the protection of '%s'".formatted(item.name()),
+          Step.Action.PROTECT,
+          item,
+          protect,
+          client.rbd("snap", protect ? "protect" : "unprotect", item.spec()));
+    }
+  }
+
+  /// Ceph's snapshots cannot outlive their image. So one that has any is emptied and hidden, and
+  /// goes with the last of them.
+  @Override
+  protected CephPlanBuilder remove(String uuid) throws StorageFailure {
+    var item = touch(uuid);
+    var image = item.image();
+    if (image.inCephsTrash()) {
+      removeBy(item, client.rbd("trash", "rm", "--no-progress", spec(image.id())));
+    } else if (item.isSnapshot() || image.snapshots().isEmpty()) {
+      removeBy(item, removal(client, item.spec()));
+      var holder = listing.imageOf(item);
+      if (item.isSnapshot() && Listing.isHidden(holder) && image.snapshots().size() == 1) {
+        removeBy(holder, removal(client, holder.spec()));
+      }
+    } else {
+      label(item, Label.hiding(uuid));
+      new SizePlans(this, witness).shrink(item, 0);
+      renameInCeph(item, "lumeo-deleted-" + id().brief());
+      note("its snapshots stay, and for them an empty image that only rbd shows");
+    }
+    return expect("'%s' is gone", item.name()).note("nothing brings it back");
+  }
+
+  private void removeBy(Item item, List<String> arguments) {
+    step("remove '%s' for good".formatted(item.name()), Step.Action.REMOVE, item, "", arguments);
   }
 
   CephClient client() {
@@ -109,13 +194,9 @@ final class Drafting {
   /// What the plan changes or reads.
   Item touch(String uuid) throws StorageFailure {
     var item = listing.get(uuid);
-    sheet.volumes.add(uuid);
+    addVolume(uuid);
     sheet.touched.add(item);
-    return require(item);
-  }
-
-  private Item require(Item item) {
-    sheet.preconditions.add("'%s' is %s".formatted(item.name(), item.uuid()));
+    require("'%s' is %s", item.name(), uuid);
     return item;
   }
 
@@ -140,65 +221,22 @@ final class Drafting {
     return item;
   }
 
-  /// As in other systems a name is unique in its pool, although Ceph's snapshots need not be.
-  ///
-  /// @param owner what may have it already, or null
-  void claim(String name, @Nullable Item owner) throws StorageFailure {
-    if (!NAME.matcher(name).matches()) {
-      throw new InvalidArgument(
-          "'%s' is not a volume name; use 1 to 127 letters, digits, '+', '_', '.' and '-', not starting with '-'"
-              .formatted(Words.printable(name)));
-    }
-    if (!sheet.newSpecs.add(spec(name)) || listing.hasName(name, owner)) {
-      throw new AlreadyExists(
-          "%s has a volume or snapshot '%s' already; choose another name"
-              .formatted(listing.namespace().spec(), name));
-    }
-    sheet.preconditions.add("no volume is called '%s'".formatted(name));
-  }
-
-  static void checkTags(Collection<String> tags) throws InvalidArgument {
-    for (var tag : tags) {
-      if (!TAG.matcher(tag).matches()) {
-        throw new InvalidArgument(
-            "'%s' cannot be a tag: use 1 to 255 letters, digits and +_.:/=@-"
-                .formatted(Words.printable(tag)));
-      }
-    }
-  }
-
-  static void checkSize(long bytes) throws InvalidArgument {
-    if (bytes <= 0 || bytes % Units.SECTOR_BYTES != 0) {
-      throw new InvalidArgument(
-          "a volume cannot have %d bytes; give a positive multiple of 512".formatted(bytes));
-    }
-  }
-
   // --- what is new
 
   /// A name that only this plan has. So a plan that was cut knows what it has made, and nothing
   /// appears under its real name before it has its label.
   String temporaryName() {
-    return "lumeo-new-" + id.brief() + "-" + ++sheet.temporaryNames;
+    return "lumeo-new-" + id().brief() + "-" + ++sheet.temporaryNames;
   }
 
-  /// The label of what is to be called `name`.
-  ///
-  /// @param origin the uuid of what it is made from, or null
-  Label newLabel(String name, Collection<String> tags, @Nullable String origin)
-      throws StorageFailure {
-    claim(name, null);
-    checkTags(tags);
-    var all = new TreeSet<>(tags);
-    all.remove(Item.PROTECTED);
-    all.add(OwnTags.MANAGED);
-    all.add(OwnTags.run(id));
-    if (origin != null) {
-      all.add(OwnTags.origin(origin));
-    }
-    var uuid = UUID.nameUUIDFromBytes((id + "/" + spec(name)).getBytes(UTF_8)).toString();
-    sheet.volumes.add(uuid);
-    return new Label(all, uuid, null, id.moment(), false);
+  /// The label of a new image or snapshot. Its uuid is the same whenever the plan is built again.
+  Label newLabel(Naming naming) {
+    var tags = new TreeSet<>(naming.tags());
+    tags.remove(Item.PROTECTED);
+    var key = id() + "/" + OwnTags.originIn(tags).orElse("") + "@" + naming.storedName();
+    var uuid = UUID.nameUUIDFromBytes(key.getBytes(UTF_8)).toString();
+    addVolume(uuid);
+    return new Label(tags, uuid, null, id().moment(), false);
   }
 
   // --- steps
@@ -256,20 +294,7 @@ final class Drafting {
         Stream.concat(Stream.of(verb, Label.OBJECT), Stream.of(arguments)).toArray(String[]::new));
   }
 
-  /// Gives it another name, and other tags if they differ.
-  void relabel(Item item, String name, SortedSet<String> tags) throws StorageFailure {
-    var was = item.label();
-    if (was.name() != null) {
-      label(item, new Label(tags, was.uuid(), name, was.createdAt(), false));
-      return;
-    }
-    if (!tags.equals(was.tags())) {
-      label(item, was.withTags(tags));
-    }
-    renameInCeph(item, name);
-  }
-
-  void renameInCeph(Item item, String name) throws StorageFailure {
+  private void renameInCeph(Item item, String name) throws StorageFailure {
     var _ = item.spec();
     rename(item.path(), item.key(), "rename '%s' to '%s'".formatted(item.name(), name), name, true);
   }
@@ -314,18 +339,7 @@ final class Drafting {
   }
 
   void step(String title, Step step) {
-    sheet.steps.add(step);
-    sheet.shown.add(new Plan.Step(title, step.arguments(), step.undo()));
-  }
-
-  // --- words
-
-  void expect(String words, Object... values) {
-    sheet.expected.add(words.formatted(values));
-  }
-
-  void note(String words, Object... values) {
-    sheet.notes.add(words.formatted(values));
+    addStep(step, new Plan.Step(title, step.arguments(), step.undo()));
   }
 
   /// @throws OutOfSpace if the pool is full and a step would wait for room
@@ -334,24 +348,13 @@ final class Drafting {
     if (!(change instanceof Change.ExtendPoolData)) {
       checkRoom();
     }
-    var plan =
-        new Plan(
-            id.text(),
-            system,
-            change,
-            namespace.uuid(),
-            sequence,
-            List.copyOf(sheet.preconditions),
-            List.copyOf(sheet.shown),
-            List.copyOf(sheet.expected),
-            List.copyOf(sheet.notes));
-    return new Draft<>(plan, sheet.volumes, sheet.steps);
+    return build(system, change, namespace.uuid(), sequence);
   }
 
   /// Labels and names are in an image's own pool, and only what it holds is in its data pool.
   private void checkRoom() throws OutOfSpace {
     var actions =
-        sheet.steps.stream().map(Step::action).filter(it -> it != Step.Action.REMOVE).toList();
+        steps().stream().map(Step::action).filter(it -> it != Step.Action.REMOVE).toList();
     var written = new ArrayList<OsdMap.RadosPool>();
     if (!actions.isEmpty()) {
       sheet.listings.forEach(it -> written.add(it.namespace().pool()));

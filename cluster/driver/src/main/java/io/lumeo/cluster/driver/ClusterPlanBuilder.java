@@ -1,0 +1,151 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.PlanBuilder;
+import io.lumeo.storage.PlanId;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.VolumeRef;
+import io.lumeo.storage.VolumeUpdate;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/// The planning primitives of a cluster. The masters apply a plan as one atomic batch, so a step is
+/// only a title.
+final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
+  private final Catalogue catalog;
+  private final long sequence;
+  private final List<VolumeChange> batch = new ArrayList<>();
+  private final SortedMap<String, Long> sizesBefore = new TreeMap<>();
+  private final Map<String, VolumeInfo> known = new HashMap<>();
+
+  /// @param sequence the masters' sequence number when the plan was made
+  ClusterPlanBuilder(PlanId id, long sequence, Catalogue catalog) {
+    super(id);
+    this.sequence = sequence;
+    this.catalog = catalog;
+  }
+
+  /// Reads each volume once, so that [#guarding] requires the tags that the rules have checked.
+  Catalogue catalog() {
+    return uuid -> {
+      if (!known.containsKey(uuid)) {
+        catalog.find(uuid).ifPresent(volume -> known.put(uuid, volume));
+      }
+      return Optional.ofNullable(known.get(uuid));
+    };
+  }
+
+  @Override
+  protected VolumeRef volume(String uuid) throws StorageFailure {
+    return catalog().get(uuid).ref();
+  }
+
+  /// Ignores what this plan created: the masters recognize a plan that is submitted again.
+  @Override
+  protected Optional<VolumeRef> findByName(String storedName, @Nullable String owner)
+      throws StorageFailure {
+    return catalog
+        .find(storedName)
+        .filter(volume -> !volume.tags().contains(OwnTags.run(id())))
+        .map(VolumeInfo::ref);
+  }
+
+  /// The masters neither serve a volume in the trash nor reserve space for it.
+  @Override
+  protected void update(VolumeUpdate update) throws StorageFailure {
+    var volume = catalog().get(update.uuid());
+    Boolean trashed = (update.entersTrash() || update.leavesTrash()) ? update.entersTrash() : null;
+    if (trashed != null || volume.trashed()) {
+      guarding(volume);
+    }
+    touching(volume)
+        .step(
+            update.title(),
+            new VolumeChange.Update(
+                volume.uuid(),
+                update.renames() ? update.storedName() : null,
+                List.copyOf(update.addedTags()),
+                List.copyOf(update.removedTags()),
+                trashed,
+                null));
+  }
+
+  @Override
+  protected ClusterPlanBuilder remove(String uuid) throws StorageFailure {
+    var volume = catalog().get(uuid);
+    var name = volume.ref().name();
+    return guarding(volume)
+        .require("'%s' has %s", name, OwnTags.inWords(volume.tags()))
+        .step("remove '%s' for good".formatted(name), new VolumeChange.Delete(uuid))
+        .expect("'%s' is gone", name)
+        .note("nothing brings it back");
+  }
+
+  long sequence() {
+    return sequence;
+  }
+
+  ClusterPlanBuilder touching(VolumeInfo volume) {
+    addVolume(volume.uuid());
+    sizesBefore.put(volume.uuid(), volume.sizeBytes());
+    return require("'%s' is %s", volume.name(), volume.uuid());
+  }
+
+  /// The same for a volume that was judged by its tags: a hold or a restore that comes first, from
+  /// whichever machine, makes the masters refuse the batch.
+  ClusterPlanBuilder guarding(VolumeInfo volume) {
+    batch.addFirst(new VolumeChange.RequireTags(volume.uuid(), volume.tags()));
+    return touching(volume);
+  }
+
+  /// Adds a step that the masters have no part in.
+  ClusterPlanBuilder step(String title) {
+    return addStep(title, new Plan.Step(title, List.of(), List.of()));
+  }
+
+  ClusterPlanBuilder step(String title, VolumeChange change) {
+    batch.add(change);
+    return step(title);
+  }
+
+  /// The uuid of a volume that this plan makes: the same whenever it is drafted again.
+  String made(String name) {
+    var uuid =
+        UUID.nameUUIDFromBytes((id() + "/" + name).getBytes(StandardCharsets.UTF_8)).toString();
+    addVolume(uuid);
+    require("no volume is called '%s'", name);
+    return uuid;
+  }
+
+  /// What the masters are to do, if anything.
+  Optional<VolumeChange> batch() {
+    return batch.size() <= 1
+        ? batch.stream().findFirst()
+        : Optional.of(new VolumeChange.Batch(List.copyOf(batch)));
+  }
+
+  SortedMap<String, Long> sizesBefore() {
+    return new TreeMap<>(sizesBefore);
+  }
+
+  /// Its steps, as what could not be done: `make volume 'db' of 1 GiB`.
+  String what() {
+    return String.join(", ", steps());
+  }
+
+  Plan plan(String system, Change change, String pool) {
+    return build(system, change, pool, sequence).plan();
+  }
+}

@@ -1,0 +1,132 @@
+package io.lumeo.pools;
+
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.PlanBuilder;
+import io.lumeo.storage.PlanId;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.VolumeRef;
+import io.lumeo.storage.VolumeUpdate;
+import io.lumeo.storage.Words;
+import io.lumeo.thin.Volume;
+import io.lumeo.thin.Volumes;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/// The planning primitives of a Lumeo pool.
+final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
+  private final PoolState state;
+  private final List<String> options;
+
+  /// @param options by which the command line names the pool
+  PoolPlanBuilder(PoolState state, PlanId id, List<String> options) {
+    super(id);
+    this.state = state;
+    this.options = options;
+  }
+
+  @Override
+  protected VolumeRef volume(String uuid) throws StorageFailure {
+    return state.ref(PoolGuards.volume(state, uuid));
+  }
+
+  @Override
+  protected Optional<VolumeRef> findByName(String storedName, @Nullable String owner) {
+    return state.named(storedName).map(state::ref);
+  }
+
+  /// `thin-N` is reserved for the device with that id.
+  @Override
+  protected void checkName(String name, @Nullable String renamed) throws StorageFailure {
+    if (renamed == null || !name.equals("thin-" + state.get(renamed).id().value())) {
+      PoolGuards.isValid(() -> Volumes.checkNewName(name));
+    }
+  }
+
+  @Override
+  protected void checkRemovable(String uuid) throws StorageFailure {
+    // The client of an inspection may not be gone yet; the step itself waits for it.
+    if (!state.get(uuid).tags().contains(OwnTags.VERIFY)) {
+      PoolGuards.notInUse(state, state.get(uuid));
+    }
+  }
+
+  @Override
+  protected void update(VolumeUpdate update) {
+    var volume = state.get(update.uuid());
+    touching(volume).relabel(update.title(), volume, update.storedName(), update.tags());
+  }
+
+  @Override
+  protected PoolPlanBuilder remove(String uuid) {
+    var volume = state.get(uuid);
+    var name = state.ref(volume).name();
+    return touching(volume)
+        .require("'%s' has %s", name, OwnTags.inWords(volume.tags()))
+        .delete("remove '%s' for good".formatted(name), volume)
+        .expect(
+            "'%s' is gone, and what only it holds of its %s",
+            name, Words.bytes(state.mappedBytes(volume)))
+        .note("nothing brings it back");
+  }
+
+  PoolPlanBuilder touching(Volume volume) {
+    addVolume(state.uuid(volume));
+    return require("'%s' is %s", volume.name(), state.uuid(volume));
+  }
+
+  /// Adds a step that nothing undoes.
+  PoolPlanBuilder step(String title, PoolAction action) {
+    return step(title, action, null);
+  }
+
+  PoolPlanBuilder step(String title, PoolAction action, @Nullable PoolAction undo) {
+    var step = new PoolStep(title, action, undo);
+    return addStep(step, step.shown(options));
+  }
+
+  /// Adds the step that creates an empty volume.
+  PoolPlanBuilder create(
+      String name,
+      long sizeBytes,
+      SortedSet<String> tags,
+      @Nullable Long quotaBytes,
+      @Nullable String externalOrigin) {
+    return step(
+        "make volume '%s' of %s".formatted(name, Words.bytes(sizeBytes)),
+        new PoolAction.CreateVolume(name, sizeBytes, tags, quotaBytes, externalOrigin, id().text()),
+        new PoolAction.RemoveMade(name, false, id().text()));
+  }
+
+  /// Adds the step that creates a clone.
+  PoolPlanBuilder cloneOf(
+      Volume source, String name, SortedSet<String> tags, @Nullable Long quotaBytes) {
+    return step(
+        "clone '%s' as '%s'".formatted(source.name(), name),
+        new PoolAction.Clone(
+            state.uuid(source), source.name(), name, tags, quotaBytes, id().text()),
+        new PoolAction.RemoveMade(name, false, id().text()));
+  }
+
+  /// Adds the step that gives a volume this name and these tags.
+  PoolPlanBuilder relabel(String title, Volume volume, String name, SortedSet<String> tags) {
+    var uuid = state.uuid(volume);
+    return step(
+        title,
+        new PoolAction.Relabel(uuid, volume.name(), volume.tags(), name, tags),
+        new PoolAction.Relabel(uuid, name, tags, volume.name(), volume.tags()));
+  }
+
+  PoolPlanBuilder retag(Volume volume, SortedSet<String> tags) {
+    return relabel("change the tags of '%s'".formatted(volume.name()), volume, volume.name(), tags);
+  }
+
+  /// Adds the step that removes a volume for good.
+  PoolPlanBuilder delete(String title, Volume volume) {
+    return step(
+        title,
+        new PoolAction.Delete(
+            state.uuid(volume), volume.name(), volume.isSnapshot(), volume.tags()));
+  }
+}

@@ -1,0 +1,105 @@
+package io.lumeo.testing;
+
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.PlanBuilder;
+import io.lumeo.storage.PlanId;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.InvalidArgument;
+import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.VolumeRef;
+import io.lumeo.storage.VolumeUpdate;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+
+/// The planning primitives of a [MemoryStore], in the group of the first volume that is looked up.
+final class MemoryPlanBuilder extends PlanBuilder<MemoryPlans.Effect, MemoryPlanBuilder> {
+  private final MemoryStore store;
+  private MemoryStore.@Nullable Group group;
+
+  MemoryPlanBuilder(MemoryStore store, Instant now) {
+    super(
+        PlanId.at(
+            now, new Random(store.groups.values().stream().mapToLong(one -> one.sequence).sum())));
+    this.store = store;
+  }
+
+  MemoryPlanBuilder in(MemoryStore.Group wanted) {
+    group = wanted;
+    return this;
+  }
+
+  MemoryPlans.Draft draft() {
+    return new MemoryPlans.Draft(Objects.requireNonNull(group), steps());
+  }
+
+  MemoryStore.Content content(String uuid) throws NotFound {
+    var volume = store.volumes.get(uuid);
+    if (volume == null) {
+      throw new NotFound("there is no volume %s".formatted(uuid));
+    }
+    group = Objects.requireNonNullElse(group, volume.group);
+    return volume;
+  }
+
+  @Override
+  protected VolumeRef volume(String uuid) throws NotFound {
+    return store.shown(content(uuid)).ref();
+  }
+
+  @Override
+  protected Optional<VolumeRef> findByName(String storedName, @Nullable String owner) {
+    return store.volumes.values().stream()
+        .filter(volume -> volume.group == group && volume.name.equals(storedName))
+        .findFirst()
+        .map(volume -> store.shown(volume).ref());
+  }
+
+  @Override
+  protected void checkName(String name, @Nullable String renamed) throws InvalidArgument {
+    var traits = Objects.requireNonNull(group).standalone;
+    if (traits != null && name.length() > traits.snapshotNames().longest()) {
+      throw new InvalidArgument(
+          "a name in a %s has at most %d characters; shorten %s"
+              .formatted(traits.term(), traits.snapshotNames().longest(), name));
+    }
+  }
+
+  @Override
+  protected void checkRemovable(String uuid) throws StorageFailure {
+    var volume = content(uuid);
+    if (!volume.tags.contains(OwnTags.MANAGED)) {
+      throw new Refused("%s was not made by Lumeo".formatted(volume.name));
+    }
+    if (volume.open) {
+      throw new StorageFailure.Busy("%s is open".formatted(volume.name));
+    }
+  }
+
+  @Override
+  protected void update(VolumeUpdate update) throws NotFound {
+    var volume = content(update.uuid());
+    step(
+        update.title(),
+        () -> {
+          volume.name = update.storedName();
+          volume.tags = update.tags();
+        });
+  }
+
+  @Override
+  protected MemoryPlanBuilder remove(String uuid) throws NotFound {
+    return step(
+        "remove %s for good".formatted(content(uuid).name), () -> store.volumes.remove(uuid));
+  }
+
+  private MemoryPlanBuilder step(String title, Runnable action) {
+    return addStep(
+        new MemoryPlans.Effect(title, action), new Plan.Step(title, List.of(), List.of()));
+  }
+}
