@@ -199,9 +199,10 @@ class ClusterVolumesTest {
   void severalVolumesAreSnapshottedInOneDecisionOrNotAtAll() throws Exception {
     cluster.lumeo("volume create data 1G");
     cluster.lumeo("volume create log 1G");
+    cluster.apply(together("taken", "taken"));
     long before = sequence();
 
-    assertThatThrownBy(() -> cluster.apply(together("a", "data")))
+    assertThatThrownBy(() -> cluster.apply(together("a", "taken")))
         .isInstanceOf(StorageFailure.AlreadyExists.class);
     cluster.apply(together("a", "b"));
 

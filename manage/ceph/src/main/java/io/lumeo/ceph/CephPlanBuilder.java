@@ -211,14 +211,8 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
 
   /// The same of an image that is to be written.
   Item writable(String uuid) throws StorageFailure {
-    var item = touch(uuid);
-    OwnTags.checkNotInTrash(item.tags());
-    if (item.isSnapshot()) {
-      throw new Refused(
-          "'%s' is a snapshot, which Ceph keeps as it is; make a clone of it"
-              .formatted(item.name()));
-    }
-    return item;
+    checkWritable(uuid);
+    return touch(uuid);
   }
 
   // --- what is new

@@ -24,7 +24,6 @@ import io.lumeo.storage.Progress;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.AlreadyExists;
-import io.lumeo.storage.StorageFailure.Moved;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
@@ -416,9 +415,7 @@ final class CephSystem implements StorageSystem {
       throws StorageFailure {
     var again = draftAnew(plan.change(), new PlanId(plan.id()), map);
     var draft = again.draft();
-    if (!draft.doesTheSameAs(plan) || !draft.plan().preconditions().equals(plan.preconditions())) {
-      throw new Moved("the pool has changed, and the plan would be another now; plan again");
-    }
+    plan.checkSameAs(draft.plan());
     // The next copy must not count on the room that this one has taken.
     if (plan.change() instanceof Change.ExtendPoolData
         || plan.change() instanceof Change.CompleteCopy) {

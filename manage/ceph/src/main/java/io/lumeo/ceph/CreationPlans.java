@@ -14,14 +14,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Plans that make something: images, snapshots, clones, and copies from other systems.
 record CreationPlans(CephPlanBuilder draft, Witness witness) {
   void volume(Change.CreateVolume change) throws StorageFailure {
-    if (change.keyFile() != null
-        || change.externalOrigin() != null
-        || isQuota(change.quotaBytes())) {
+    if (change.keyFile() != null || change.externalOrigin() != null || change.setsQuota()) {
       throw unsupportedAttribute();
     }
 
@@ -136,7 +133,7 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
   }
 
   void cloneOf(Change.CreateClone change) throws StorageFailure {
-    if (isQuota(change.quotaBytes())) {
+    if (change.setsQuota()) {
       throw unsupportedAttribute();
     }
 
@@ -237,10 +234,6 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
         path, image.name(), new Label(tags, image.uuid(), null, draft.id().moment(), false));
     draft.label(image, Label.hiding(null));
     draft.expect("'%s' is a snapshot, and nobody writes to it", image.name());
-  }
-
-  private static boolean isQuota(@Nullable Long bytes) {
-    return bytes != null && bytes != 0;
   }
 
   private static Unsupported unsupportedAttribute() {

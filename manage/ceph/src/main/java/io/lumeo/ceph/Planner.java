@@ -6,7 +6,6 @@ import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
 import io.lumeo.storage.TrashPlanner;
 import io.lumeo.storage.VolumeOption;
-import io.lumeo.storage.Words;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -15,39 +14,14 @@ import java.util.stream.Stream;
 /// before it is applied by making it again.
 record Planner(CephPlanBuilder draft, Witness witness) {
   /// The uuids of all that a change is about. The first says in which namespace it is made.
-  ///
-  /// @throws Unsupported if Ceph has no such change
-  static List<String> subjects(Change change) throws Unsupported {
+  static List<String> subjects(Change change) {
     return switch (change) {
       case Change.CreateSnapshots c ->
           c.snapshots().stream().map(Change.CreateSnapshot::volume).toList();
       case Change.BeginCopy c ->
           Stream.concat(Stream.of(c.pool()), Stream.ofNullable(c.base())).toList();
       case Change.RollBack c -> List.of(c.volume(), c.snapshot());
-      default -> List.of(subject(change));
-    };
-  }
-
-  private static String subject(Change change) throws Unsupported {
-    return switch (change) {
-      case Change.CreateVolume c -> c.pool();
-      case Change.CreateSnapshot c -> c.volume();
-      case Change.CreateClone c -> c.source();
-      case Change.SealCopy c -> c.volume();
-      case Change.CompleteCopy c -> c.volume();
-      case Change.ExtendVolume c -> c.volume();
-      case Change.GrowFileSystem c -> c.volume();
-      case Change.ShrinkVolume c -> c.volume();
-      case Change.ExtendPoolData c -> c.pool();
-      case Change.Trim c -> c.volume();
-      case Change.Rename c -> c.volume();
-      case Change.SetTags c -> c.volume();
-      case Change.Trash c -> c.volume();
-      case Change.RestoreFromTrash c -> c.volume();
-      case Change.Purge c -> c.volume();
-      case Change.Delete c -> c.volume();
-      case Change.Activate c when c.active() -> c.volume();
-      default -> throw unsupported(change);
+      default -> List.of(change.subject());
     };
   }
 
@@ -82,7 +56,7 @@ record Planner(CephPlanBuilder draft, Witness witness) {
       case Change.RestoreFromTrash c -> trash.restore(c);
       case Change.Purge c -> trash.purge(c);
       case Change.Delete c -> trash.delete(c);
-      case Change.Activate c ->
+      case Change.Activate c when c.active() ->
           draft.note("'%s' can be used already", draft.usable(c.volume()).name());
       default -> throw unsupported(change);
     }
@@ -99,25 +73,21 @@ record Planner(CephPlanBuilder draft, Witness witness) {
     }
     witness.checkIdle(volume);
     var safety = change.safetySnapshot();
-    if (safety == null) {
-      draft.note("what '%s' holds now is lost; a safety snapshot would keep it", volume.name());
-    } else {
+    if (safety != null) {
       creation.snapshots(
           List.of(
               new Change.CreateSnapshot(volume.uuid(), safety, null, true, true, new TreeSet<>())));
     }
     draft.step(
-        "roll '%s' back to '%s'".formatted(volume.name(), snapshot.name()),
+        draft.rollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
         Step.Action.ROLL_BACK,
         volume,
         snapshot.key(),
         draft.client().rbd("snap", "rollback", "--no-progress", snapshot.spec()));
-    draft.expect("'%s' is what '%s' is", volume.name(), snapshot.name());
+
     draft.note(
         "Ceph rewrites the whole image, which takes long for a large one; a clone is there at once");
-    if (snapshot.sizeBytes() != volume.sizeBytes()) {
-      draft.note("'%s' has %s then", volume.name(), Words.bytes(snapshot.sizeBytes()));
-    }
+
     if (!change.keepSnapshot()) {
       trash.delete(new Change.Delete(snapshot.uuid()));
     }

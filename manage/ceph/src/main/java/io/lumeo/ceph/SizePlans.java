@@ -3,7 +3,6 @@ package io.lumeo.ceph;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.PlanBuilder;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.Unsupported;
 import io.lumeo.storage.Words;
 import java.util.ArrayList;
@@ -13,27 +12,19 @@ import java.util.List;
 record SizePlans(CephPlanBuilder draft, Witness witness) {
   void extend(Change.ExtendVolume change) throws StorageFailure {
     var volume = draft.writable(change.volume());
-    var from = Words.bytes(volume.sizeBytes());
-    var to = Words.bytes(change.sizeBytes());
-    if (change.sizeBytes() < volume.sizeBytes()) {
-      throw new InvalidArgument(
-          "%s has %s and is not made smaller to %s: what lies beyond would be lost"
-              .formatted(volume.name(), from, to));
-    }
-    if (change.sizeBytes() == volume.sizeBytes()) {
-      draft.note("'%s' is as large as that already", volume.name());
+    var title = draft.extension(change, volume.sizeBytes());
+    if (title.isEmpty()) {
       return;
     }
-    PlanBuilder.checkSize(change.sizeBytes());
     draft.step(
-        "extend '%s' to %s".formatted(volume.name(), to),
+        title.get(),
         Step.Action.EXTEND,
         volume,
         change.sizeBytes(),
         draft
             .client()
             .rbd("resize", "--no-progress", "--size", change.sizeBytes() + "B", volume.spec()));
-    draft.expect("'%s' has %s instead of %s", volume.name(), to, from);
+
     boolean grows =
         switch (change.fileSystem()) {
           case GROW -> true;

@@ -133,25 +133,6 @@ final class Guards {
     }
   }
 
-  // --- names
-
-  static void nameIsFree(PlanContext context, String name) throws Refused {
-    nameIsFree(context, name, LvmNameRules.LONGEST_DEVICE_NAME);
-  }
-
-  /// The same for a snapshot or a thin volume, whose name may be longer.
-  static void snapshotNameIsFree(PlanContext context, String name) throws Refused {
-    nameIsFree(context, name, LvmNameRules.LONGEST_SNAPSHOT_DEVICE_NAME);
-  }
-
-  private static void nameIsFree(PlanContext context, String name, int longest) throws Refused {
-    Names.checkVolume(context.groupName(), name, longest);
-    if (context.group().volume(name).isPresent()) {
-      throw new Refused(
-          "there is a volume %s already; choose another name".formatted(context.in(name)));
-    }
-  }
-
   // --- volumes
 
   static void visible(VolumeRow volume) throws Refused {

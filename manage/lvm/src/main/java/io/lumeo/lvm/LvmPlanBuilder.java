@@ -60,7 +60,7 @@ final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
     var volume = renamed == null ? null : context.volume(renamed);
     boolean mayHaveParts =
         volume == null
-            ? change instanceof Change.CreateVolume
+            ? (change instanceof Change.CreateVolume || change instanceof Change.CreateThinPool)
             : !volume.isThin() && !volume.isClassicSnapshot();
     Names.checkVolume(
         context.groupName(),

@@ -301,7 +301,7 @@ final class LvmStepRunner implements StepRunner<Step> {
   /// If a frozen file system kept the origin from being suspended, LVM leaves its `-real` device
   /// behind, which blocks deactivating the group. The kernel removes none that is in use.
   private void removeLeftoverRealDevice() throws StorageFailure {
-    var origin = now.report().volume(Planner.target(draft.plan().change()));
+    var origin = now.report().volume(draft.plan().change().subject());
     if (origin.isPresent()) {
       var device = origin.get().deviceMapperPath().replace("/dev/mapper/", "") + "-real";
       new HostCommands(commands).run(Command.of("dmsetup", "remove", device));
@@ -329,7 +329,7 @@ final class LvmStepRunner implements StepRunner<Step> {
 
   /// LVM hides the snapshot whether its merge waits or has failed.
   private boolean hasFailed(Condition.Merging merge) {
-    var uuid = Planner.target(draft.plan().change());
+    var uuid = draft.plan().change().subject();
     var origin = now.report().volume(uuid).orElse(null);
     boolean wasActive = before.report().volume(uuid).filter(VolumeRow::active).isPresent();
     if (origin == null || origin.mergeFailed() || (wasActive && !origin.active())) {

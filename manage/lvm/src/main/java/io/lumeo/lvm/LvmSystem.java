@@ -34,7 +34,6 @@ import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.Units;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.VolumeParts;
-import io.lumeo.storage.Words;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -448,7 +447,7 @@ public final class LvmSystem implements StorageSystem {
 
   @Override
   public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
-    checkOurs(plan);
+    plan.checkMadeBy(name);
     if (plan.isEmpty()) {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
@@ -486,12 +485,6 @@ public final class LvmSystem implements StorageSystem {
       return action.run(new PlanExecution<>(steps, journal, progress, entry));
     } finally {
       stateCache.end(begun, steps.seen());
-    }
-  }
-
-  private void checkOurs(Plan plan) throws NotFound {
-    if (!plan.system().equals(name) || !PlanId.isOne(plan.id())) {
-      throw new NotFound("the plan %s is none of %s's".formatted(Words.printable(plan.id()), name));
     }
   }
 
@@ -601,7 +594,7 @@ public final class LvmSystem implements StorageSystem {
   @Override
   public Outcome finish(UnfinishedPlan unfinished, Progress progress) throws StorageFailure {
     var plan = unfinished.plan();
-    checkOurs(plan);
+    plan.checkMadeBy(name);
     commands.checkNotStuck();
     try (var _ = lock(plan)) {
       var entry = journal.toResume(plan.id());
@@ -611,15 +604,14 @@ public final class LvmSystem implements StorageSystem {
       if (plan.change() instanceof Change.Purge(var clone)) {
         return removeLeftClone(clone, progress);
       }
-      return new Outcome(
-          plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of("it has ended"), List.of());
+      return Outcome.ended(plan.id());
     }
   }
 
   @Override
   public Outcome undo(UnfinishedPlan unfinished, Progress progress) throws StorageFailure {
     var plan = unfinished.plan();
-    checkOurs(plan);
+    plan.checkMadeBy(name);
     commands.checkNotStuck();
     try (var _ = lock(plan)) {
       var entry = journal.toResume(plan.id());

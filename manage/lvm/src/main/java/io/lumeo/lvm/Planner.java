@@ -9,7 +9,6 @@ import io.lumeo.storage.TrashPlanner;
 import io.lumeo.storage.VolumeOption;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /// Turns a change into a plan, as a pure function of host state. The same state, change and plan id
 /// give the same steps, so a plan is validated before its first step by replanning.
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 record Planner(String system, DriverRules rules) {
   Draft<Step> plan(HostState host, PlanInputs inputs, Change change, PlanId id)
       throws StorageFailure {
-    var context = context(host, inputs, target(change), id);
+    var context = context(host, inputs, change.subject(), id);
     var builder = new LvmPlanBuilder(system, context, change);
     var snapshots = new SnapshotPlans(context, builder);
     var volumes = new VolumePlans(context, builder);
@@ -35,11 +34,11 @@ record Planner(String system, DriverRules rules) {
     VolumeOption.checkNone(change);
     return switch (change) {
       case Change.CreateSnapshot c -> snapshots.create(c);
-      case Change.CreateClone c when isQuota(c.quotaBytes()) -> throw noQuotas();
+      case Change.CreateClone c when c.setsQuota() -> throw noQuotas();
       case Change.CreateClone c -> snapshots.cloneOf(c);
       case Change.ExtendSnapshotStore c -> snapshots.extendStore(c);
       case Change.RollBack c -> new RollBackPlans(context, builder).rollBack(c);
-      case Change.CreateVolume c when isQuota(c.quotaBytes()) -> throw noQuotas();
+      case Change.CreateVolume c when c.setsQuota() -> throw noQuotas();
       case Change.CreateVolume c when c.externalOrigin() != null ->
           throw new Unsupported(
               "LVM takes no file as an external origin; make the volume and copy the file into it");
@@ -96,10 +95,6 @@ record Planner(String system, DriverRules rules) {
     return new PlanContext(host, inputs, rules, id, group);
   }
 
-  private static boolean isQuota(@Nullable Long bytes) {
-    return bytes != null && bytes != 0;
-  }
-
   private static Unsupported noQuotas() {
     return new Unsupported(
         "LVM has no quotas: a volume may take as much as its size; choose the size accordingly");
@@ -118,47 +113,6 @@ record Planner(String system, DriverRules rules) {
     var usable = groups.stream().filter(group -> !group.group().exported()).toList();
     Guards.isOnce(uuid, usable);
     return (usable.isEmpty() ? groups : usable).stream().findFirst();
-  }
-
-  /// The uuid of the volume, the pool or the group that a change is about.
-  static String target(Change change) {
-    return switch (change) {
-      case Change.CreateSnapshot c -> c.volume();
-      case Change.CreateClone c -> c.source();
-      case Change.ExtendSnapshotStore c -> c.snapshot();
-      case Change.RollBack c -> c.volume();
-      case Change.CreateVolume c -> c.pool();
-      case Change.BeginCopy c -> c.pool();
-      case Change.SealCopy c -> c.volume();
-      case Change.CompleteCopy c -> c.volume();
-      case Change.Activate c -> c.volume();
-      case Change.Unlock c -> c.volume();
-      case Change.Lock c -> c.volume();
-      case Change.Rename c -> c.volume();
-      case Change.SetTags c -> c.volume();
-      case Change.ExtendVolume c -> c.volume();
-      case Change.GrowFileSystem c -> c.volume();
-      case Change.Trim c -> c.volume();
-      case Change.CreateThinPool c -> c.group();
-      case Change.ExtendPoolData c -> c.pool();
-      case Change.ExtendPoolMetadata c -> c.pool();
-      case Change.RepairPoolMetadata c -> c.pool();
-      case Change.SetDiscards c -> c.pool();
-      case Change.SetErrorIfNoSpace c -> c.pool();
-      case Change.SetSelfExtension c -> c.pool();
-      case Change.AddDevices c -> c.pool();
-      case Change.RestoreGroupMetadata c -> c.group();
-      case Change.Maintain c -> c.target();
-      case Change.Trash c -> c.volume();
-      case Change.RestoreFromTrash c -> c.volume();
-      case Change.Purge c -> c.volume();
-      case Change.Delete c -> c.volume();
-      case Change.CreateSnapshots c -> c.snapshots().getFirst().volume();
-      case Change.SetQuota c -> c.volume();
-      case Change.ShrinkVolume c -> c.volume();
-      case Change.SetPoolOptions c -> c.pool();
-      case Change.SendPoolMessage c -> c.pool();
-    };
   }
 
   /// Whether a change depends on LVM's configuration: the autoextend threshold or the profile

@@ -41,7 +41,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
   private static final long LARGEST_DUMPED_BYTES = 256L << 20;
 
   Draft<Step> create(CreateThinPool change) throws StorageFailure {
-    Guards.nameIsFree(context, change.name());
+    builder.reserveName(change.name());
 
     if (change.dataBytes() <= 0) {
       throw new Refused("a pool is larger than nothing");
@@ -123,7 +123,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
   private void fromParts(CreateThinPool change, long data, long metadata, long chunk)
       throws StorageFailure {
     var metadataName = "lumeo-meta-" + context.id().brief();
-    Guards.nameIsFree(context, metadataName);
+    builder.reserveName(metadataName);
     builder
         .step(part(change, change.name(), data, change.dataDevices()))
         .step(part(change, metadataName, metadata, change.metadataDevices()));

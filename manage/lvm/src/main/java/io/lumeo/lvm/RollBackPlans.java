@@ -121,7 +121,7 @@ record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
               .formatted(snapshot.fullName()));
     }
     var merging = MERGING_NAME + context.id().brief();
-    Guards.snapshotNameIsFree(context, merging);
+    builder.reserveName(merging);
     Guards.poolAdmitsSnapshotOf(context, snapshot);
     builder
         .step(
@@ -162,7 +162,7 @@ record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
     var temporary = REPLACEMENT_NAME + context.id().brief();
     Guards.notInUse(volume);
     Guards.poolAdmitsSnapshotOf(context, snapshot);
-    Guards.snapshotNameIsFree(context, temporary);
+    builder.reserveName(temporary);
     var named = new Condition.Named(volume.uuid(), volume.name());
     var replaced = new Condition.Named(volume.uuid(), temporary);
     builder

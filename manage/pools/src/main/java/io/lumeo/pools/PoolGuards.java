@@ -34,17 +34,6 @@ final class PoolGuards {
                     .formatted(Words.printable(uuid))));
   }
 
-  /// A volume that is not a snapshot.
-  static Volume writable(PoolState state, String uuid) throws StorageFailure {
-    var volume = volume(state, uuid);
-    if (volume.isSnapshot()) {
-      throw new Refused(
-          "'%s' is a snapshot, and those of a Lumeo pool do not change; clone it and change the clone"
-              .formatted(volume.name()));
-    }
-    return volume;
-  }
-
   static void canBeChanged(PoolSummary pool) throws Refused {
     if (!pool.canBeChanged()) {
       throw new StorageFailure.ReadOnly(

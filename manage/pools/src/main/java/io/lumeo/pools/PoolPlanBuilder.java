@@ -64,7 +64,9 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
     var name = state.ref(volume).name();
     return touching(volume)
         .require("'%s' has %s", name, OwnTags.inWords(volume.tags()))
-        .delete("remove '%s' for good".formatted(name), volume)
+        .step(
+            "remove '%s' for good".formatted(name),
+            new PoolAction.Delete(uuid, volume.name(), volume.isSnapshot(), volume.tags()))
         .expect(
             "'%s' is gone, and what only it holds of its %s",
             name, Words.bytes(state.mappedBytes(volume)))
@@ -120,13 +122,5 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
 
   PoolPlanBuilder retag(Volume volume, SortedSet<String> tags) {
     return relabel("change the tags of '%s'".formatted(volume.name()), volume, volume.name(), tags);
-  }
-
-  /// Adds the step that removes a volume for good.
-  PoolPlanBuilder delete(String title, Volume volume) {
-    return step(
-        title,
-        new PoolAction.Delete(
-            state.uuid(volume), volume.name(), volume.isSnapshot(), volume.tags()));
   }
 }

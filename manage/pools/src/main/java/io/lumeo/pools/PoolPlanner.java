@@ -20,7 +20,6 @@ import io.lumeo.storage.Change.Trim;
 import io.lumeo.storage.Change.WithFileSystem;
 import io.lumeo.storage.CloneInspector;
 import io.lumeo.storage.FlatNamespace;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
@@ -253,31 +252,26 @@ final class PoolPlanner {
   // --- sizes
 
   private PoolPlanBuilder extendVolume(ExtendVolume change) throws StorageFailure {
-    var volume = PoolGuards.writable(state, change.volume());
+    var volume = writable(change.volume());
     if (change.fileSystem() == WithFileSystem.GROW) {
       throw seesNoFileSystems();
     }
-    PoolGuards.isGrowth("'" + volume.name() + "'", volume.sizeBytes(), change.sizeBytes());
-    draft.touching(volume);
-    if (change.sizeBytes() == volume.sizeBytes()) {
-      return draft.note("'%s' is as large as that already", volume.name());
+    var title = draft.touching(volume).extension(change, volume.sizeBytes());
+    if (title.isEmpty()) {
+      return draft;
     }
-    long size = change.sizeBytes();
-    PoolGuards.isValid(() -> Volumes.checkSize(size));
+    PoolGuards.isValid(() -> Volumes.checkSize(change.sizeBytes()));
+    var resize =
+        new PoolAction.Resize(
+            change.volume(), volume.name(), volume.sizeBytes(), change.sizeBytes());
     return draft
-        .require("'%s' has %d bytes", volume.name(), volume.sizeBytes())
-        .step(
-            "extend '%s' to %s".formatted(volume.name(), Words.bytes(size)),
-            new PoolAction.Resize(state.uuid(volume), volume.name(), volume.sizeBytes(), size))
-        .expect(
-            "'%s' has %s instead of %s",
-            volume.name(), Words.bytes(size), Words.bytes(volume.sizeBytes()))
+        .step(title.get(), resize)
         .note("clients see the new size when they connect anew; its file system stays as it is");
   }
 
   private PoolPlanBuilder shrinkVolume(Change.ShrinkVolume change) throws StorageFailure {
-    var volume = PoolGuards.writable(state, change.volume());
-    OwnTags.checkNotInTrash(volume.tags());
+    var volume = writable(change.volume());
+
     long size = change.sizeBytes();
     var from = Words.bytes(volume.sizeBytes());
     PoolGuards.isValid(() -> Volumes.checkSize(size));
@@ -368,8 +362,8 @@ final class PoolPlanner {
   // --- what changes
 
   private PoolPlanBuilder rollBack(RollBack change) throws StorageFailure {
-    var volume = PoolGuards.writable(state, change.volume());
-    OwnTags.checkNotInTrash(volume.tags());
+    var volume = writable(change.volume());
+
     var snapshot = PoolGuards.volume(state, change.snapshot());
     PoolGuards.isSnapshotOf(state, snapshot, volume);
     PoolGuards.notInUse(state, volume);
@@ -381,40 +375,24 @@ final class PoolPlanner {
 
       take(List.of(snapshot(volume, safety, List.of())))
           .expect("'%s' keeps what '%s' holds now", safety, volume.name());
-    } else {
-      draft.note("what '%s' holds now is lost; a safety snapshot would keep it", volume.name());
     }
-    draft
-        .step(
-            "roll '%s' back to '%s'".formatted(volume.name(), snapshot.name()),
-            new PoolAction.RollBack(
-                state.uuid(volume),
-                volume.name(),
-                state.uuid(snapshot),
-                snapshot.name(),
-                pool.status().snapshotTime()))
-        .expect("'%s' is what '%s' is", volume.name(), snapshot.name());
-    if (snapshot.sizeBytes() != volume.sizeBytes()) {
-      draft.note("'%s' has %s then", volume.name(), Words.bytes(snapshot.sizeBytes()));
-    }
+    draft.step(
+        draft.rollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
+        new PoolAction.RollBack(
+            state.uuid(volume),
+            volume.name(),
+            state.uuid(snapshot),
+            snapshot.name(),
+            pool.status().snapshotTime()));
+
     if (!change.keepSnapshot()) {
-      useUp(snapshot);
+      new TrashPlanner<>(draft).delete(new Change.Delete(change.snapshot()));
     }
     return draft;
   }
 
-  /// Takes away a snapshot that is no longer wanted.
-  private void useUp(Volume snapshot) throws StorageFailure {
-    PoolGuards.notInUse(state, snapshot);
-    draft.checkNotHeld(state.uuid(snapshot));
-    draft
-        .touching(snapshot)
-        .delete("remove snapshot '%s', which is used up".formatted(snapshot.name()), snapshot)
-        .expect("'%s' is gone", snapshot.name());
-  }
-
   private PoolPlanBuilder trim(Trim change) throws StorageFailure {
-    var volume = PoolGuards.writable(state, change.volume());
+    var volume = writable(change.volume());
     return draft
         .touching(volume)
         .step(
@@ -573,5 +551,10 @@ final class PoolPlanner {
               .formatted(volume.name()));
     }
     return draft.touching(volume).note("'%s' can be used already", volume.name());
+  }
+
+  private Volume writable(String uuid) throws StorageFailure {
+    draft.checkWritable(uuid);
+    return state.get(uuid);
   }
 }

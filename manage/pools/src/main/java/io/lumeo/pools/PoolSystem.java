@@ -28,12 +28,10 @@ import io.lumeo.storage.RetryWindow;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Moved;
-import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.VolumeParts;
-import io.lumeo.storage.Words;
 import io.lumeo.thin.Volume;
 import java.io.Closeable;
 import java.io.IOException;
@@ -373,7 +371,7 @@ public final class PoolSystem implements StorageSystem {
 
   @Override
   public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
-    checkOurs(plan);
+    plan.checkMadeBy(name);
     if (plan.isEmpty()) {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
@@ -405,12 +403,6 @@ public final class PoolSystem implements StorageSystem {
     return new PlanExecution<>(steps, journal, progress, entry);
   }
 
-  private void checkOurs(Plan plan) throws NotFound {
-    if (!plan.system().equals(name) || !PlanId.isOne(plan.id())) {
-      throw new NotFound("the plan %s is none of %s's".formatted(Words.printable(plan.id()), name));
-    }
-  }
-
   /// Makes the plan once more from the pool as it is now: guards and preconditions are looked at
   /// again, and nothing is done but what would be planned now. A plan of one step survives changes
   /// to other volumes, so that clients who work side by side do not fail each other.
@@ -422,9 +414,7 @@ public final class PoolSystem implements StorageSystem {
               .formatted(name, state.pool().sequence(), plan.sequence()));
     }
     var draft = draft(state, plan.change(), new PlanId(plan.id()));
-    if (!draft.doesTheSameAs(plan) || !draft.plan().preconditions().equals(plan.preconditions())) {
-      throw new Moved("the pool has changed, and the plan would be another now; plan again");
-    }
+    plan.checkSameAs(draft.plan());
     return draft;
   }
 
@@ -452,7 +442,7 @@ public final class PoolSystem implements StorageSystem {
   @Override
   public Outcome finish(UnfinishedPlan unfinished, Progress progress) throws StorageFailure {
     var plan = unfinished.plan();
-    checkOurs(plan);
+    plan.checkMadeBy(name);
     return CloneInspector.isLeftover(unfinished)
         ? inspections().removeLeftover(unfinished)
         : settle(unfinished, progress, PlanExecution::finish);
@@ -471,7 +461,7 @@ public final class PoolSystem implements StorageSystem {
   private Outcome settle(UnfinishedPlan unfinished, Progress progress, Ending ending)
       throws StorageFailure {
     var plan = unfinished.plan();
-    checkOurs(plan);
+    plan.checkMadeBy(name);
     try (var _ = locks.take(plan.pool(), "the pool of " + name)) {
       var entry = journal.toResume(plan.id());
       if (entry.isEmpty()) {

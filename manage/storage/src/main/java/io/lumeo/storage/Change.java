@@ -19,6 +19,56 @@ public sealed interface Change {
     return Records.typeName(getClass()).orElseThrow();
   }
 
+  /// The uuid of the volume, pool or group that it is about; the first, if there are several.
+  default String subject() {
+    return switch (this) {
+      case CreateSnapshot c -> c.volume();
+      case CreateClone c -> c.source();
+      case ExtendSnapshotStore c -> c.snapshot();
+      case RollBack c -> c.volume();
+      case CreateVolume c -> c.pool();
+      case BeginCopy c -> c.pool();
+      case SealCopy c -> c.volume();
+      case CompleteCopy c -> c.volume();
+      case Activate c -> c.volume();
+      case Unlock c -> c.volume();
+      case Lock c -> c.volume();
+      case Rename c -> c.volume();
+      case SetTags c -> c.volume();
+      case ExtendVolume c -> c.volume();
+      case GrowFileSystem c -> c.volume();
+      case Trim c -> c.volume();
+      case CreateThinPool c -> c.group();
+      case ExtendPoolData c -> c.pool();
+      case ExtendPoolMetadata c -> c.pool();
+      case RepairPoolMetadata c -> c.pool();
+      case SetDiscards c -> c.pool();
+      case SetErrorIfNoSpace c -> c.pool();
+      case SetSelfExtension c -> c.pool();
+      case AddDevices c -> c.pool();
+      case RestoreGroupMetadata c -> c.group();
+      case Maintain c -> c.target();
+      case Trash c -> c.volume();
+      case RestoreFromTrash c -> c.volume();
+      case Purge c -> c.volume();
+      case Delete c -> c.volume();
+      case CreateSnapshots c -> c.snapshots().getFirst().volume();
+      case SetQuota c -> c.volume();
+      case ShrinkVolume c -> c.volume();
+      case SetPoolOptions c -> c.pool();
+      case SendPoolMessage c -> c.pool();
+    };
+  }
+
+  /// Whether it creates a volume with a quota.
+  default boolean setsQuota() {
+    var bytes =
+        this instanceof CreateVolume c
+            ? c.quotaBytes()
+            : this instanceof CreateClone c ? c.quotaBytes() : null;
+    return bytes != null && bytes != 0;
+  }
+
   /// A snapshot of a volume.
   ///
   /// @param store the size of a classic snapshot's store; null for thin snapshots

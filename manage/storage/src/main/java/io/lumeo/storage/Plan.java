@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.storage.StorageFailure.NotFound;
 import java.util.List;
 
 /// The ordered steps that would make a change, computed before anything is done.
@@ -47,5 +48,22 @@ public record Plan(
   /// True if there is nothing to do.
   public boolean isEmpty() {
     return steps.isEmpty();
+  }
+
+  /// Refuses a plan that another system made, or whose id is malformed.
+  public void checkMadeBy(String name) throws NotFound {
+    if (!system.equals(name) || !PlanId.isOne(id)) {
+      throw new NotFound("the plan %s is none of %s's".formatted(Words.printable(id), name));
+    }
+  }
+
+  /// Refuses to apply this plan if planning again gave other steps or preconditions.
+  public void checkSameAs(Plan again) throws StorageFailure.Moved {
+    if (!pool.equals(again.pool)
+        || !steps.equals(again.steps)
+        || !preconditions.equals(again.preconditions)) {
+      throw new StorageFailure.Moved(
+          "the pool has changed, and the plan would be another now; plan again");
+    }
   }
 }

@@ -206,6 +206,60 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     }
   }
 
+  /// Refuses a snapshot or a volume in the trash, where snapshots are immutable.
+  public final void checkWritable(String uuid) throws StorageFailure {
+    var volume = volume(uuid);
+    if (volume.isSnapshot()) {
+      throw new Refused(
+          "'%s' is a snapshot and cannot change; clone it and change the clone"
+              .formatted(volume.name()));
+    }
+    OwnTags.checkNotInTrash(volume.tags());
+  }
+
+  /// Checks and describes an extension in sectors, for which the driver then adds the step.
+  ///
+  /// @return the title of that step; empty if the volume has the size already
+  public final Optional<String> extension(Change.ExtendVolume change, long currentBytes)
+      throws StorageFailure {
+    var name = volume(change.volume()).name();
+    var from = Words.bytes(currentBytes);
+    var to = Words.bytes(change.sizeBytes());
+    if (change.sizeBytes() < currentBytes) {
+      throw new InvalidArgument(
+          "'%s' has %s and is not made smaller to %s: what lies beyond would be lost"
+              .formatted(name, from, to));
+    }
+    if (change.sizeBytes() == currentBytes) {
+      note("'%s' is as large as that already", name);
+      return Optional.empty();
+    }
+    checkSize(change.sizeBytes());
+    require("'%s' has %d bytes", name, currentBytes)
+        .expect("'%s' has %s instead of %s", name, to, from);
+    return Optional.of("extend '%s' to %s".formatted(name, to));
+  }
+
+  /// Describes a rollback in place, and returns the title of the step that the driver adds for it.
+  public final String rollback(Change.RollBack change, long volumeBytes, long snapshotBytes)
+      throws StorageFailure {
+    var name = volume(change.volume()).name();
+    var snapshot = volume(change.snapshot()).name();
+    if (change.safetySnapshot() == null) {
+      note("what '%s' holds now is lost; a safety snapshot would keep it", name);
+    }
+    if (snapshotBytes != volumeBytes) {
+      note("'%s' has %s then", name, Words.bytes(snapshotBytes));
+    }
+    expect("'%s' is what '%s' is", name, snapshot);
+    return "roll '%s' back to '%s'".formatted(name, snapshot);
+  }
+
+  /// Refuses a volume name that is invalid or taken.
+  public final void reserveName(String name) throws StorageFailure {
+    claim(name, null, null, Set.of());
+  }
+
   /// Names and tags an empty volume.
   public final Naming newVolume(String name, Collection<String> tags) throws StorageFailure {
     return claim(name, null, null, newTags(tags));

@@ -146,6 +146,29 @@ class PlanBuilderTest {
     assertThatThrownBy(() -> names.find("s")).hasMessageContaining("a@s, b@s");
   }
 
+  @Test
+  void anExtensionNeverShrinks() throws StorageFailure {
+    var change = new Change.ExtendVolume("a", 1024, Change.WithFileSystem.LEAVE);
+    assertThat(new Builder().extension(change, 512)).contains("extend 'a' to 1 KiB");
+    assertThat(new Builder().extension(change, 1024)).isEmpty();
+    assertThatThrownBy(() -> new Builder().extension(change, 2048))
+        .isInstanceOf(InvalidArgument.class);
+  }
+
+  @Test
+  void aRollbackWithoutSafetySnapshotWarns() throws StorageFailure {
+    var change = new Change.RollBack("a", snapshot("a", "s").uuid(), true, null);
+    var builder = new Builder();
+    builder.checkWritable(change.subject());
+    assertThat(builder.rollback(change, 512, 512)).isEqualTo("roll 'a' back to 's'");
+    assertThat(builder.build("test", change, "p", 1).plan().notes())
+        .singleElement()
+        .asString()
+        .contains("is lost");
+    assertThatThrownBy(() -> builder.checkWritable(change.snapshot()))
+        .hasMessageContaining("is a snapshot");
+  }
+
   private VolumeRef snapshot(String volume, String name) throws StorageFailure {
     var naming = new Builder().newSnapshot(volume, name, Set.of());
     var snapshot =

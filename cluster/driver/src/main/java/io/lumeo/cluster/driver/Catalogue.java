@@ -1,7 +1,6 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.VolumeInfo;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.util.Optional;
@@ -22,17 +21,5 @@ interface Catalogue {
             new StorageFailure.NotFound(
                 "there is no volume %s in the pool; look at the inventory"
                     .formatted(Words.printable(uuid))));
-  }
-
-  /// A volume that is neither a snapshot nor in the trash.
-  default VolumeInfo writable(String uuid) throws StorageFailure {
-    var volume = get(uuid);
-    if (volume.snapshot()) {
-      throw new StorageFailure.Refused(
-          "'%s' is a snapshot, and those do not change; clone it and change the clone"
-              .formatted(volume.name()));
-    }
-    OwnTags.checkNotInTrash(volume.tags());
-    return volume;
   }
 }

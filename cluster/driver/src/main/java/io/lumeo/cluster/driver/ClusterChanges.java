@@ -70,12 +70,7 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
     var draft = draft(plan.change(), new PlanId(plan.id()), plan.sequence());
-    var again = draft.plan(system, plan.change(), plan.pool());
-    if (!again.steps().equals(plan.steps())
-        || !again.preconditions().equals(plan.preconditions())) {
-      throw new StorageFailure.Moved(
-          "the pool has changed, and the plan would be another now; plan again");
-    }
+    plan.checkSameAs(draft.plan(system, plan.change(), plan.pool()));
     progress.report(draft.what(), 0, 1);
     if (progress.isCancelled()) {
       throw new StorageFailure.Cancelled(

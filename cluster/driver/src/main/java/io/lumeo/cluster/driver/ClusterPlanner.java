@@ -1,12 +1,11 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.VolumeInfo;
 import io.lumeo.storage.Change;
-import io.lumeo.storage.PlanBuilder;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Unsupported;
 import io.lumeo.storage.TrashPlanner;
-import io.lumeo.storage.Words;
 import java.util.List;
 import java.util.TreeSet;
 
@@ -74,52 +73,37 @@ record ClusterPlanner(String pool, Catalogue volumes, ClusterPlanBuilder draft) 
   }
 
   private ClusterPlanBuilder extend(Change.ExtendVolume change) throws StorageFailure {
-    var volume = volumes.writable(change.volume());
-    var from = Words.bytes(volume.sizeBytes());
-    var to = Words.bytes(change.sizeBytes());
+    var volume = writable(change.volume());
+
     if (change.fileSystem() == Change.WithFileSystem.GROW) {
       throw seesNoFileSystems();
     }
-    if (change.sizeBytes() < volume.sizeBytes()) {
-      throw new StorageFailure.InvalidArgument(
-          "%s has %s and is not made smaller to %s: what lies beyond would be lost"
-              .formatted(volume.name(), from, to));
-    }
     draft.touching(volume);
-    if (change.sizeBytes() == volume.sizeBytes()) {
-      return draft.note("'%s' is as large as that already", volume.name());
-    }
-    PlanBuilder.checkSize(change.sizeBytes());
-    return draft
-        .require("'%s' has %d bytes", volume.name(), volume.sizeBytes())
-        .step(
-            "extend '%s' to %s".formatted(volume.name(), to),
-            new VolumeChange.Grow(volume.uuid(), change.sizeBytes()))
-        .expect("'%s' has %s instead of %s", volume.name(), to, from)
-        .note("clients see the new size when they connect anew; its file system stays as it is");
+    var grow = new VolumeChange.Grow(volume.uuid(), change.sizeBytes());
+    var title = draft.extension(change, volume.sizeBytes());
+    return title.isEmpty()
+        ? draft
+        : draft
+            .step(title.get(), grow)
+            .note(
+                "clients see the new size when they connect anew; its file system stays as it is");
   }
 
   private ClusterPlanBuilder rollBack(Change.RollBack change, CreationPlans creation)
       throws StorageFailure {
-    var volume = volumes.writable(change.volume());
+    var volume = writable(change.volume());
     var snapshot = volumes.get(change.snapshot());
     draft.touching(volume).require("'%s' is %s", snapshot.name(), snapshot.uuid());
     var safety = change.safetySnapshot();
-    if (safety == null) {
-      draft.note("what '%s' holds now is lost; a safety snapshot would keep it", volume.name());
-    } else {
+    if (safety != null) {
       creation.snapshots(
           List.of(
               new Change.CreateSnapshot(volume.uuid(), safety, null, true, true, new TreeSet<>())));
     }
-    draft
-        .step(
-            "roll '%s' back to '%s'".formatted(volume.name(), snapshot.name()),
-            new VolumeChange.Rollback(volume.uuid(), snapshot.uuid()))
-        .expect("'%s' is what '%s' is", volume.name(), snapshot.name());
-    if (snapshot.sizeBytes() != volume.sizeBytes()) {
-      draft.note("'%s' has %s then", volume.name(), Words.bytes(snapshot.sizeBytes()));
-    }
+    draft.step(
+        draft.rollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
+        new VolumeChange.Rollback(volume.uuid(), snapshot.uuid()));
+
     if (!change.keepSnapshot()) {
       new TrashPlanner<>(draft).delete(new Change.Delete(snapshot.uuid()));
     }
@@ -130,7 +114,7 @@ record ClusterPlanner(String pool, Catalogue volumes, ClusterPlanBuilder draft) 
   /// rollback ends that right and is refused under a lease; this one is to the present content.
   private ClusterPlanBuilder shutOutGateways(String uuid, CreationPlans creation)
       throws StorageFailure {
-    var volume = volumes.writable(uuid);
+    var volume = writable(uuid);
     var name = "lumeo-fence-" + volume.uuid();
     creation.snapshots(
         List.of(new Change.CreateSnapshot(uuid, name, null, true, true, new TreeSet<>())));
@@ -144,7 +128,7 @@ record ClusterPlanner(String pool, Catalogue volumes, ClusterPlanBuilder draft) 
   }
 
   private ClusterPlanBuilder trim(Change.Trim change) throws StorageFailure {
-    var volume = volumes.writable(change.volume());
+    var volume = writable(change.volume());
     return draft
         .touching(volume)
         .step("give the blocks of zeroes of '%s' back to the pool".formatted(volume.name()))
@@ -152,5 +136,10 @@ record ClusterPlanner(String pool, Catalogue volumes, ClusterPlanBuilder draft) 
         .note("no client can use it meanwhile")
         .note(
             "what a file system has freed and not zeroed it gives back itself: fstrim where it is mounted");
+  }
+
+  private VolumeInfo writable(String uuid) throws StorageFailure {
+    draft.checkWritable(uuid);
+    return volumes.get(uuid);
   }
 }

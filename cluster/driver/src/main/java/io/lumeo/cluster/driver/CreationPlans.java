@@ -19,9 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param pool the uuid of the cluster
 record CreationPlans(String pool, Catalogue volumes, ClusterPlanBuilder draft) {
   ClusterPlanBuilder volume(Change.CreateVolume change) throws StorageFailure {
-    if (change.keyFile() != null
-        || change.externalOrigin() != null
-        || isQuota(change.quotaBytes())) {
+    if (change.keyFile() != null || change.externalOrigin() != null || change.setsQuota()) {
       throw unsupportedAttribute();
     }
     checkPool(change.pool());
@@ -70,7 +68,7 @@ record CreationPlans(String pool, Catalogue volumes, ClusterPlanBuilder draft) {
   }
 
   ClusterPlanBuilder cloneOf(Change.CreateClone change) throws StorageFailure {
-    if (isQuota(change.quotaBytes())) {
+    if (change.setsQuota()) {
       throw unsupportedAttribute();
     }
     var isThrowAway = CloneInspector.isOfInspection(change);
@@ -136,10 +134,6 @@ record CreationPlans(String pool, Catalogue volumes, ClusterPlanBuilder draft) {
       throw new StorageFailure.NotFound(
           "there is no pool %s here; look at the inventory".formatted(Words.printable(uuid)));
     }
-  }
-
-  private static boolean isQuota(@Nullable Long bytes) {
-    return bytes != null && bytes != 0;
   }
 
   private static StorageFailure unsupportedAttribute() {
