@@ -5,13 +5,11 @@ import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Explanation;
 import io.lumeo.cluster.protocol.VolumeChange;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -83,32 +81,34 @@ final class Forecast {
     return new Views(tables).space(tables.nodes.values()).allocatedBytes();
   }
 
-  /// The blocks of deleted extents that stay, and that a thin descendant pays for from then on. In
-  /// doubt which descendant shares them it is a thin one: no more is promised than will be freed.
-  private long inheritedBytes(Set<ExtentRow> released) {
+  /// The blocks of deleted extents that stay, and that a thin heir pays for from then on. In doubt
+  /// which heir shares them it is a thin one: no more is promised than will be freed.
+  private long inheritedBytes(Map<ExtentRow, Integer> released) {
     long blocks = 0;
-    for (var extent : released) {
+    for (var entry : released.entrySet()) {
+      var extent = entry.getKey();
       if (extent.referrers == 0) {
         for (long place : extent.places) {
-          blocks +=
-              hasThinHeir(extent, tables.ledger.nodeOf(place)) ? Place.sharedBlocks(place) : 0;
+          int shared = Place.sharedBlocks(place);
+          if (shared > 0 && hasThinHeir(extent, entry.getValue(), tables.ledger.nodeOf(place))) {
+            blocks += shared;
+          }
         }
       }
     }
     return blocks * tables.geometry.blockBytes();
   }
 
-  private static boolean hasThinHeir(ExtentRow extent, NodeRow node) {
-    var descendants = new ArrayDeque<>(Arrays.asList(extent.children));
-    while (!descendants.isEmpty()) {
-      var next = descendants.remove();
-      if (next.referrers == 0 || next.placeOf(node) < 0) {
-        descendants.addAll(Arrays.asList(next.children));
-      } else if (next.admitted() == Provisioning.THIN) {
-        return true;
-      }
-    }
-    return false;
+  /// Any younger extent in the same slot may be an heir: siblings still share the blocks of a
+  /// deleted parent.
+  private static boolean hasThinHeir(ExtentRow extent, int slot, NodeRow node) {
+    return extent.lineage.members.values().stream()
+        .filter(row -> slot < row.slots.length)
+        .map(row -> row.slots[slot])
+        .anyMatch(other ->
+            other.pid > extent.pid
+                && other.placeOf(node) >= 0
+                && other.admitted() == Provisioning.THIN);
   }
 
   private long firstWriteBytes(Map<VolumeRow, BitSet> newlyShared) {

@@ -6,10 +6,8 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /// The steps of which volume changes are made, each with its undoing. So a batch is all or nothing,
 /// and a preview runs the very code that the change will.
@@ -20,7 +18,7 @@ final class Transaction {
   /// The volumes that have given up their tables.
   private final List<VolumeRow> emptied = new ArrayList<>();
 
-  private final Set<ExtentRow> released = new LinkedHashSet<>();
+  private final Map<ExtentRow, Integer> released = new LinkedHashMap<>();
 
   /// For each writable volume, the slots that were not shared before.
   private final Map<VolumeRow, BitSet> newlyShared = new LinkedHashMap<>();
@@ -46,8 +44,8 @@ final class Transaction {
     }
   }
 
-  /// The extents that have lost a referrer.
-  Set<ExtentRow> released() {
+  /// The extents that have lost a referrer, with the slot that each was in.
+  Map<ExtentRow, Integer> released() {
     return released;
   }
 
@@ -149,7 +147,9 @@ final class Transaction {
   private void empty(VolumeRow row) {
     remember(row);
     refer(row.slots, row.volume.claim(), -1);
-    released.addAll(Arrays.asList(row.slots));
+    for (int slot = 0; slot < row.slots.length; slot++) {
+      released.put(row.slots[slot], slot);
+    }
     emptied.add(row);
     newlyShared.remove(row);
     row.slots = ExtentRow.NONE;

@@ -44,6 +44,18 @@ class ForecastTest {
   }
 
   @Test
+  void blocksThatASiblingSharesAreNotPromisedAsFreed() throws ClusterException {
+    cluster.change(create("v", EXTENT, options(3, false)));
+    cluster.write("v", 0, 0, 1);
+    cluster.change(cloneOf("v", "c", false));
+    cluster.write("v", 0, 2);
+    cluster.write("c", 0, 3);
+    cluster.settle();
+
+    compare(new VolumeChange.Delete("#v"), true);
+  }
+
+  @Test
   void theFirstWritesAfterASnapshotCostWhatWasSaid() throws ClusterException {
     for (boolean thick : new boolean[] {true, false}) {
       var name = "v" + thick;
