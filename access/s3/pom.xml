@@ -17,10 +17,6 @@
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>accounts</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
       <artifactId>files</artifactId>
     </dependency>
     <dependency>

@@ -1,12 +1,13 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Authentication and authorization: users, roles, sessions, tokens. Knows nothing of HTTP.
+/// Authentication and authorization: users, roles, sessions, tokens.
 @NullMarked
 module io.lumeo.accounts {
   requires transitive io.lumeo.block;
   requires transitive io.lumeo.state;
   requires java.sql;
   requires password4j;
+  requires transitive io.lumeo.http;
   requires static transitive org.jspecify;
 
   exports io.lumeo.accounts;

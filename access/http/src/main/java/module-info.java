@@ -5,7 +5,7 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.http {
   requires transitive io.helidon.common.socket;
   requires transitive io.helidon.common.tls;
-  requires io.lumeo.block;
+  requires transitive io.lumeo.block;
   requires static transitive org.jspecify;
 
   exports io.lumeo.http;

@@ -4,7 +4,6 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 @SuppressWarnings("module") // the digit is no version
 module io.lumeo.s3 {
-  requires transitive io.lumeo.accounts;
   requires transitive io.lumeo.cluster.files;
   requires transitive io.lumeo.http;
   requires io.helidon.webserver;

@@ -1,6 +1,6 @@
 package io.lumeo.server;
 
-import io.lumeo.accounts.Caller;
+import io.lumeo.http.Caller;
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.AuditEvent;
 import io.lumeo.rest.Auditor;

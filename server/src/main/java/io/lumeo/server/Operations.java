@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.accounts.Accounts;
 import io.lumeo.accounts.GroupRoles;
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Role;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.EmbeddedAgent;

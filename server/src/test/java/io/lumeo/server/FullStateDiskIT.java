@@ -3,8 +3,8 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.accounts.Caller;
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Role;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.Redaction;

@@ -3,7 +3,7 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Role;
 import io.lumeo.server.ApiDocument.Operation;
 import io.lumeo.storage.Json;
 import java.io.IOException;

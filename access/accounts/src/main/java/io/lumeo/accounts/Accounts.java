@@ -1,5 +1,8 @@
 package io.lumeo.accounts;
 
+import io.lumeo.http.Scope;
+import io.lumeo.http.Secrets;
+import io.lumeo.http.Role;
 import io.lumeo.block.StorageException;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;

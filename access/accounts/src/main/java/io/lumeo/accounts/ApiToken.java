@@ -1,5 +1,7 @@
 package io.lumeo.accounts;
 
+import io.lumeo.http.Scope;
+import io.lumeo.http.Role;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

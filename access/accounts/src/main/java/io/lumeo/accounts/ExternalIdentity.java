@@ -1,5 +1,6 @@
 package io.lumeo.accounts;
 
+import io.lumeo.http.Role;
 import org.jspecify.annotations.Nullable;
 
 /// An identity from an OpenID provider.

@@ -1,5 +1,6 @@
 package io.lumeo.accounts;
 
+import io.lumeo.http.Role;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;

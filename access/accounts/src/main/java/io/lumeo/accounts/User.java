@@ -1,5 +1,6 @@
 package io.lumeo.accounts;
 
+import io.lumeo.http.Role;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,8 @@
 package io.lumeo.accounts;
 
+import io.lumeo.http.Scope;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Role;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

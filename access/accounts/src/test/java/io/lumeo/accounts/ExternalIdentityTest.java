@@ -1,5 +1,6 @@
 package io.lumeo.accounts;
 
+import io.lumeo.http.Role;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

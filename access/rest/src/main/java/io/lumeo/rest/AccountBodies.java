@@ -1,8 +1,8 @@
 package io.lumeo.rest;
 
 import io.lumeo.accounts.ApiToken;
-import io.lumeo.accounts.Role;
-import io.lumeo.accounts.Scope;
+import io.lumeo.http.Role;
+import io.lumeo.http.Scope;
 import io.lumeo.oidc.ProviderReply;
 import java.time.Instant;
 import java.util.List;

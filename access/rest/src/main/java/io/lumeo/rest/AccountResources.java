@@ -4,10 +4,10 @@ import static io.lumeo.rest.Shape.many;
 import static io.lumeo.rest.Shape.one;
 
 import io.lumeo.accounts.Accounts;
-import io.lumeo.accounts.Caller;
+import io.lumeo.http.Caller;
 import io.lumeo.accounts.LogIn;
-import io.lumeo.accounts.Role;
-import io.lumeo.accounts.Scope;
+import io.lumeo.http.Role;
+import io.lumeo.http.Scope;
 import io.lumeo.accounts.Session;
 import io.lumeo.accounts.User;
 import io.lumeo.block.StorageException;

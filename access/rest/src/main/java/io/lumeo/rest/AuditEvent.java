@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-import io.lumeo.accounts.Caller;
+import io.lumeo.http.Caller;
 import java.time.Duration;
 import java.util.Map;
 

@@ -1,9 +1,9 @@
 package io.lumeo.rest;
 
 import io.lumeo.accounts.Accounts;
-import io.lumeo.accounts.Caller;
-import io.lumeo.accounts.Caller.Via;
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Caller.Via;
+import io.lumeo.http.Role;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.service.client.Token;
 import java.nio.charset.StandardCharsets;

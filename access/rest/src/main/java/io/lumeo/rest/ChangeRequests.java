@@ -1,7 +1,7 @@
 package io.lumeo.rest;
 
-import io.lumeo.accounts.Caller;
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Role;
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Json;

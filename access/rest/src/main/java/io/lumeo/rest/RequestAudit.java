@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-import io.lumeo.accounts.Caller;
+import io.lumeo.http.Caller;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.service.audit.Difference;
 import io.lumeo.service.client.ErrorResponse;

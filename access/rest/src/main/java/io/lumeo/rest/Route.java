@@ -1,8 +1,8 @@
 package io.lumeo.rest;
 
-import io.lumeo.accounts.Caller;
-import io.lumeo.accounts.Role;
-import io.lumeo.accounts.Scope;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Role;
+import io.lumeo.http.Scope;
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;

@@ -4,7 +4,7 @@ import static io.lumeo.rest.Shape.many;
 import static io.lumeo.rest.Shape.one;
 import static io.lumeo.rest.Shape.other;
 
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Role;
 import io.lumeo.block.StorageException;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.problem.RemedyAction;

@@ -2,8 +2,8 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.accounts.Caller;
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Role;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.Progress;
 import io.lumeo.thin.Volume;

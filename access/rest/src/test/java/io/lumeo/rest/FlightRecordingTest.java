@@ -2,7 +2,7 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.accounts.Caller;
+import io.lumeo.http.Caller;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.accounts.GroupRoles;
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Role;
 import io.lumeo.oidc.Client;
 import io.lumeo.oidc.Provider;
 import io.lumeo.service.client.ErrorResponse;

@@ -1,6 +1,6 @@
 package io.lumeo.s3;
 
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Role;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

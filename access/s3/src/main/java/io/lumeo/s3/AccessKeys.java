@@ -2,8 +2,8 @@ package io.lumeo.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.accounts.Role;
-import io.lumeo.accounts.Secrets;
+import io.lumeo.http.Role;
+import io.lumeo.http.Secrets;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.S3Properties;

@@ -1,6 +1,6 @@
 package io.lumeo.s3;
 
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 

@@ -2,7 +2,7 @@ package io.lumeo.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Role;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.FilePage;
 import io.lumeo.cluster.protocol.FileQuery;

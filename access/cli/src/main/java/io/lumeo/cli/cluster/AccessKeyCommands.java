@@ -1,6 +1,6 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Role;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.Printer;

@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.accounts.Caller;
+import io.lumeo.http.Caller;
 import io.lumeo.agent.PendingChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;

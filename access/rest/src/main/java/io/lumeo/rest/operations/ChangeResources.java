@@ -3,7 +3,7 @@ package io.lumeo.rest.operations;
 import static io.lumeo.rest.operations.SystemResources.SYSTEM;
 import static java.util.Objects.requireNonNull;
 
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Role;
 import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.ChangeRequest;
 import io.lumeo.block.StorageException;

@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Role;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;

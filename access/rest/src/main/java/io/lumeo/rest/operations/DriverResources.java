@@ -1,7 +1,7 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.accounts.Caller;
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Role;
 import io.lumeo.agent.Author;
 import io.lumeo.agent.ChangeRequest;
 import io.lumeo.agent.Installation;

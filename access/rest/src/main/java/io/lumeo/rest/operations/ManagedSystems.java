@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.accounts.Caller;
+import io.lumeo.http.Caller;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.Author;
 import io.lumeo.agent.EmbeddedAgent;

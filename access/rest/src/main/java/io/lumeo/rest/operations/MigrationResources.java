@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Role;
 import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PollResult;

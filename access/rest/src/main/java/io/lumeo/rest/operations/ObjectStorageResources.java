@@ -2,7 +2,7 @@ package io.lumeo.rest.operations;
 
 import static io.lumeo.rest.operations.SystemResources.SYSTEM;
 
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Role;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.files.FileStore;

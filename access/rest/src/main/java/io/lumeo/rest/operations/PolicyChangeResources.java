@@ -4,8 +4,8 @@ import static io.lumeo.rest.operations.PolicyResources.POLICIES;
 import static io.lumeo.rest.operations.PolicyResources.POLICY;
 import static io.lumeo.rest.operations.PolicyResources.SETTINGS;
 
-import io.lumeo.accounts.Caller;
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Role;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.PolicyEditor;

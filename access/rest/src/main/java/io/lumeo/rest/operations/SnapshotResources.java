@@ -2,8 +2,8 @@ package io.lumeo.rest.operations;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.accounts.Caller;
-import io.lumeo.accounts.Role;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Role;
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.RunContext;

@@ -1,6 +1,6 @@
 package io.lumeo.service.client;
 
-import io.lumeo.accounts.Secrets;
+import io.lumeo.http.Secrets;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.lumeo.accounts;
+package io.lumeo.http;
 
 /// A user's role; each includes the rights of those before it.
 public enum Role {

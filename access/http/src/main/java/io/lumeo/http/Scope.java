@@ -1,4 +1,4 @@
-package io.lumeo.accounts;
+package io.lumeo.http;
 
 import io.lumeo.block.StorageException;
 import java.net.URLDecoder;

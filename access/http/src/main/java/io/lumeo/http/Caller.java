@@ -1,4 +1,4 @@
-package io.lumeo.accounts;
+package io.lumeo.http;
 
 import java.util.List;
 

@@ -1,4 +1,4 @@
-package io.lumeo.accounts;
+package io.lumeo.http;
 
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -24,7 +24,7 @@ public final class Secrets {
   }
 
   /// The SHA-256 in hexadecimal, which is kept in place of a secret.
-  static String hash(String secret) {
+  public static String hash(String secret) {
     try {
       var digest = MessageDigest.getInstance("SHA-256");
       return HexFormat.of().formatHex(digest.digest(secret.getBytes(StandardCharsets.UTF_8)));
