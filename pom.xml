@@ -83,6 +83,8 @@
     <picocli.version>4.7.7</picocli.version>
     <jackson.version>3.3.0</jackson.version>
     <helidon.version>4.5.0</helidon.version>
+    <!-- The version that the AWS SDK uses. -->
+    <httpclient.version>5.6.4</httpclient.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.8</logback.version>
@@ -177,6 +179,11 @@
         <groupId>io.helidon.webserver</groupId>
         <artifactId>helidon-webserver</artifactId>
         <version>${helidon.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents.client5</groupId>
+        <artifactId>httpclient5</artifactId>
+        <version>${httpclient.version}</version>
       </dependency>
       <dependency>
         <groupId>com.password4j</groupId>

@@ -10,11 +10,23 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>http</artifactId>
-  <description>What every HTTP server needs: limits on connections and transfers, certificates.</description>
+  <description>The HTTP server and client: routes, authentication, error responses, OpenAPI and limits.</description>
   <properties>
     <jacoco.skip>true</jacoco.skip>
   </properties>
   <dependencies>
+    <dependency>
+      <groupId>org.apache.httpcomponents.client5</groupId>
+      <artifactId>httpclient5</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>storage</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-api</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>block</artifactId>

@@ -14,6 +14,10 @@
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>http</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>network</artifactId>
     </dependency>
     <dependency>

@@ -18,6 +18,10 @@
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>http</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>storage</artifactId>
     </dependency>
     <dependency>

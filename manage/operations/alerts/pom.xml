@@ -18,6 +18,10 @@
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>http</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>storage</artifactId>
     </dependency>
     <dependency>
@@ -57,11 +61,6 @@
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-api</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.google.re2j</groupId>

@@ -1,11 +1,17 @@
 import org.jspecify.annotations.NullMarked;
 
-/// What every HTTP server needs: limits on connections and transfers, and certificates.
+/// The HTTP server and client: routes, authentication, error responses, OpenAPI and limits.
 @NullMarked
 module io.lumeo.http {
   requires transitive io.helidon.common.socket;
   requires transitive io.helidon.common.tls;
   requires transitive io.lumeo.block;
+  requires transitive io.lumeo.storage;
+  requires io.helidon.common.uri;
+  requires io.helidon.webserver;
+  requires org.slf4j;
+  requires org.apache.httpcomponents.client5.httpclient5;
+  requires org.apache.httpcomponents.core5.httpcore5;
   requires static transitive org.jspecify;
 
   exports io.lumeo.http;

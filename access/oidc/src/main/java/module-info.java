@@ -4,7 +4,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.oidc {
   requires com.nimbusds.jose.jwt;
-  requires java.net.http;
+  requires io.lumeo.http;
   requires static transitive org.jspecify;
 
   exports io.lumeo.oidc;

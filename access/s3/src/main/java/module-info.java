@@ -6,7 +6,6 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.s3 {
   requires transitive io.lumeo.cluster.files;
   requires transitive io.lumeo.http;
-  requires io.helidon.webserver;
   requires java.xml;
   requires static transitive org.jspecify;
 

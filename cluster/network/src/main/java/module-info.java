@@ -6,6 +6,7 @@ module io.lumeo.cluster.network {
   requires transitive io.lumeo.cluster.protocol;
   requires org.bouncycastle.pkix;
   requires org.bouncycastle.provider;
+  requires io.lumeo.http;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.network;

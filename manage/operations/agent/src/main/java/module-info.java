@@ -15,7 +15,7 @@ module io.lumeo.agent {
   requires transitive io.lumeo.storage;
   requires io.lumeo.doctor;
   requires java.sql;
-  requires jdk.httpserver;
+  requires io.lumeo.http;
   requires jdk.unsupported;
   requires static transitive org.jspecify;
 

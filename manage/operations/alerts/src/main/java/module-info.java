@@ -11,6 +11,7 @@ module io.lumeo.alerts {
   requires jakarta.mail;
   requires java.sql;
   requires re2j;
+  requires io.lumeo.http;
   requires static transitive org.jspecify;
 
   exports io.lumeo.alerts;

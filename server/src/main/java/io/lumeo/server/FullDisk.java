@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
-import io.lumeo.http.Caller;
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Caller;
 import io.lumeo.rest.AuditEvent;
 import io.lumeo.rest.Auditor;
 import java.io.IOException;

@@ -2,7 +2,6 @@ package io.lumeo.server;
 
 import io.lumeo.accounts.Accounts;
 import io.lumeo.accounts.GroupRoles;
-import io.lumeo.http.Role;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.EmbeddedAgent;
@@ -15,6 +14,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.ProviderSettings;
 import io.lumeo.configuration.Secrets;
+import io.lumeo.http.Role;
 import io.lumeo.oidc.Client;
 import io.lumeo.oidc.Provider;
 import io.lumeo.pools.OpenPool;

@@ -3,11 +3,11 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.http.Caller;
-import io.lumeo.http.Role;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.Redaction;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Role;
 import io.lumeo.nbd.NbdClient;
 import io.lumeo.rest.AuditEvent;
 import io.lumeo.rest.operations.AuditLogWriter;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.http.Route;
 import io.lumeo.nbd.NbdClient;
-import io.lumeo.rest.Route;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Json;

@@ -1,7 +1,7 @@
 package io.lumeo.accounts;
 
-import io.lumeo.http.Scope;
 import io.lumeo.http.Role;
+import io.lumeo.http.Scope;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import java.sql.ResultSet;

@@ -1,11 +1,12 @@
 package io.lumeo.accounts;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.http.Role;
 import io.lumeo.http.Scope;
 import io.lumeo.http.Secrets;
-import io.lumeo.http.Role;
-import io.lumeo.block.StorageException;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
+import io.lumeo.storage.Sha256;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -258,14 +259,14 @@ public final class Accounts {
   /// The provider's name for the user, made valid here.
   private static String nameOf(ExternalIdentity identity) {
     var name = NAME.matcher(identity.name().replaceAll("[^\\p{L}\\p{Nd}._@-]", "-"));
-    return name.find() ? name.group() : "user-" + Secrets.hash(identity.subject()).substring(0, 8);
+    return name.find() ? name.group() : "user-" + Sha256.hex(identity.subject()).substring(0, 8);
   }
 
   /// A one-time code that logs in [OWNER] within ten minutes. People may have to copy it in a URL,
   /// so it is half as long as other secrets; 128 bits cannot be guessed in that time.
   public String link() {
     var code = Secrets.next().substring(0, 32);
-    store.addLink(Secrets.hash(code), now().plus(LINK));
+    store.addLink(Sha256.hex(code), now().plus(LINK));
     return code;
   }
 
@@ -274,7 +275,7 @@ public final class Accounts {
   /// @param address where the attempt comes from
   public LogIn logIn(String link, String address) {
     var now = now();
-    if (store.takeLink(Secrets.hash(link), now)) {
+    if (store.takeLink(Sha256.hex(link), now)) {
       return begin(OWNER, Role.ADMINISTRATOR, SESSION, now);
     }
     var wait = rateLimit.begin(NOBODY, address, now);
@@ -284,18 +285,18 @@ public final class Accounts {
   private LogIn begin(String user, Role role, Duration lasts, Instant now) {
     var secret = Secrets.next();
     var session = new Session(user, role, Secrets.next(), now.plus(lasts));
-    store.addSession(Secrets.hash(secret), session, now);
+    store.addSession(Sha256.hex(secret), session, now);
     return new LogIn.Done(session, secret);
   }
 
   /// The session for a browser's secret, unless expired.
   public Optional<Session> session(String secret) {
     var now = now();
-    return store.session(Secrets.hash(secret), now, now.minus(IDLE));
+    return store.session(Sha256.hex(secret), now, now.minus(IDLE));
   }
 
   public void logOut(String secret) {
-    store.removeSession(Secrets.hash(secret));
+    store.removeSession(Sha256.hex(secret));
   }
 
   // Tokens
@@ -330,7 +331,7 @@ public final class Accounts {
           "the token would have ended at %s already; give a later time".formatted(expiresAt));
     }
     var secret = TOKEN_PREFIX + Secrets.next();
-    var hash = Secrets.hash(secret);
+    var hash = Sha256.hex(secret);
     var token =
         new ApiToken(
             hash.substring(0, 12), name, role, List.copyOf(scopes), now, by, expiresAt, null);
@@ -341,7 +342,7 @@ public final class Accounts {
   /// The token for a bearer secret, if still valid.
   public Optional<ApiToken> token(String secret) {
     return secret.startsWith(TOKEN_PREFIX)
-        ? store.token(Secrets.hash(secret), now())
+        ? store.token(Sha256.hex(secret), now())
         : Optional.empty();
   }
 

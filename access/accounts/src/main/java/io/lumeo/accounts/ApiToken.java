@@ -1,7 +1,7 @@
 package io.lumeo.accounts;
 
-import io.lumeo.http.Scope;
 import io.lumeo.http.Role;
+import io.lumeo.http.Scope;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,12 @@
 package io.lumeo.accounts;
 
-import io.lumeo.http.Scope;
-import io.lumeo.http.Caller;
-import io.lumeo.http.Role;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Role;
+import io.lumeo.http.Scope;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.state.StateLocation;

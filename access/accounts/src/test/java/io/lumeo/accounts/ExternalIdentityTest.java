@@ -1,10 +1,10 @@
 package io.lumeo.accounts;
 
-import io.lumeo.http.Role;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Role;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import java.io.IOException;

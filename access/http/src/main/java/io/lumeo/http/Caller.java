@@ -22,6 +22,10 @@ public record Caller(String name, Role role, Via via, String from, List<Scope> s
     TOKEN,
     /// A session in a browser.
     SESSION,
+    /// A TLS client certificate.
+    CERTIFICATE,
+    /// An IP address that the configuration trusts.
+    ADDRESS,
     /// Nothing: what everybody may ask.
     NOBODY
   }

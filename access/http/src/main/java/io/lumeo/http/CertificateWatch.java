@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 
 /// Reloads certificates when their files change, without a restart. The old ones stay in use until
 /// chain and key match again.
-public final class CertificateWatch implements AutoCloseable {
+final class CertificateWatch implements AutoCloseable {
   private static final Logger LOG = System.getLogger(CertificateWatch.class.getName());
   private static final Duration EVERY = Duration.ofSeconds(2);
 
@@ -23,7 +23,7 @@ public final class CertificateWatch implements AutoCloseable {
   private List<FileTime> used;
 
   /// @param use takes them from then on
-  public CertificateWatch(Certificates certificates, Consumer<Tls> use) throws IOException {
+  CertificateWatch(Certificates certificates, Consumer<Tls> use) throws IOException {
     this.certificates = certificates;
     this.use = use;
     this.used = certificates.changedAt();

@@ -2,11 +2,11 @@ package io.lumeo.http;
 
 import io.helidon.common.socket.SocketOptions;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.SocketOption;
 import java.nio.channels.SocketChannel;
@@ -52,7 +52,7 @@ public final class ConnectionLimits implements SocketOptions {
   public record Ends(SocketAddress local, SocketAddress remote) {}
 
   /// An open connection, and the address or account that it counts against.
-  private record Connection(SocketChannel channel, String holder, boolean isAnonymous) {}
+  private record Connection(Socket socket, String holder, boolean isAnonymous) {}
 
   /// @param proxies stand for many clients, so the limit per address is not theirs
   public ConnectionLimits(HttpLimits limits, Set<InetAddress> proxies) {
@@ -67,23 +67,21 @@ public final class ConnectionLimits implements SocketOptions {
   @Override
   public void configureSocket(SocketChannel channel) {
     USUAL.configureSocket(channel);
-    try {
-      enter(channel);
-    } catch (IOException e) {
-      throw new UncheckedIOException("a connection was lost as it came", e);
-    }
+    enter(channel.socket());
   }
 
-  private synchronized void enter(SocketChannel channel) throws IOException {
-    var remote = (InetSocketAddress) channel.getRemoteAddress();
+  /// Counts a new connection against its address.
+  synchronized Ends enter(Socket socket) {
+    var remote = (InetSocketAddress) socket.getRemoteSocketAddress();
+    var ends = new Ends(socket.getLocalSocketAddress(), remote);
     var holder = network(remote.getAddress());
-    connections.values().removeIf(known -> !known.channel().isOpen());
-    connections.putLast(
-        new Ends(channel.getLocalAddress(), remote), new Connection(channel, holder, true));
+    connections.values().removeIf(known -> known.socket().isClosed());
+    connections.putLast(ends, new Connection(socket, holder, true));
     if (!proxies.contains(remote.getAddress())) {
       keep(limits.perAddress(), known -> known.holder().equals(holder));
     }
     keep(limits.anonymous(), Connection::isAnonymous);
+    return ends;
   }
 
   private static String network(InetAddress address) {
@@ -97,7 +95,7 @@ public final class ConnectionLimits implements SocketOptions {
     if (before == null) {
       return; // closed meanwhile
     }
-    connections.putLast(ends, new Connection(before.channel(), holder, false));
+    connections.putLast(ends, new Connection(before.socket(), holder, false));
     if (!before.holder().equals(holder)) {
       keep(limits.perAccount(), known -> known.holder().equals(holder));
     }
@@ -125,7 +123,7 @@ public final class ConnectionLimits implements SocketOptions {
     var connection = connections.remove(ends);
     if (connection != null) {
       try {
-        connection.channel().close();
+        connection.socket().close();
       } catch (IOException e) {
         LOG.log(Level.DEBUG, "A connection was broken when it was closed", e);
       }

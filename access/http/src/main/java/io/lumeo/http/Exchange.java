@@ -1,7 +1,10 @@
 package io.lumeo.http;
 
+import io.helidon.common.socket.SocketWriterException;
+import io.helidon.webserver.CloseConnectionException;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +32,10 @@ public final class Exchange implements AutoCloseable {
   public Exchange(ConnectionLimits connections, ConnectionLimits.Ends ends) {
     this.connections = connections;
     this.ends = ends;
+  }
+
+  public ConnectionLimits.Ends ends() {
+    return ends;
   }
 
   /// The client has shown who it is.
@@ -113,6 +120,8 @@ public final class Exchange implements AutoCloseable {
     try {
       bytes = transfer.run();
       return bytes;
+    } catch (UncheckedIOException | CloseConnectionException | SocketWriterException e) {
+      throw new IOException("the connection is lost", e);
     } finally {
       timeout.cancel(false);
       if (watcher != null) {

@@ -23,7 +23,7 @@ record Endpoints(
     boolean takesBasic) {
   private static final String DOCUMENT = "/.well-known/openid-configuration";
 
-  static Endpoints discover(URI issuer, ProviderHttpClient http) throws Unavailable {
+  static Endpoints discover(URI issuer, ProviderRequests http) throws Unavailable {
     var address = URI.create(issuer.toString().replaceFirst("/$", "") + DOCUMENT);
     return read(http.get(address).requireOk().json(), issuer);
   }

@@ -47,8 +47,7 @@ final class IdTokens {
 
   /// @param keys the provider's JWK set, refetched when a token names an unknown key. Tokens come
   ///   straight from the provider, so nobody else can trigger that
-  IdTokens(Client client, URI keys, ProviderHttpClient http, InstantSource clock)
-      throws Unavailable {
+  IdTokens(Client client, URI keys, ProviderRequests http, InstantSource clock) throws Unavailable {
     this.client = client;
     this.clock = clock;
     try {

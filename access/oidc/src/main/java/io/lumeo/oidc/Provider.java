@@ -5,8 +5,6 @@ import io.lumeo.oidc.ProviderException.Unavailable;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,7 +47,7 @@ public final class Provider {
 
   private final Client client;
   private final InstantSource clock;
-  private final ProviderHttpClient http;
+  private final ProviderRequests http;
 
   /// The cached discovery or its failure, and when it expires.
   private @Nullable Known known;
@@ -64,7 +62,7 @@ public final class Provider {
   Provider(Client client, InstantSource clock, Duration timeout) {
     this.client = client;
     this.clock = clock;
-    this.http = new ProviderHttpClient(timeout, client.authority());
+    this.http = new ProviderRequests(timeout, client.authority());
   }
 
   /// Its address.
@@ -179,20 +177,17 @@ public final class Provider {
     body.put("code", code);
     body.put("redirect_uri", back.toString());
     body.put("code_verifier", attempt.verifier());
-    var request =
-        HttpRequest.newBuilder(endpoints.token())
-            .header("Accept", "application/json")
-            .header("Content-Type", "application/x-www-form-urlencoded");
+    var headers = new HashMap<>(Map.of("Content-Type", "application/x-www-form-urlencoded"));
     var secret = secret();
     if (secret != null && endpoints.takesBasic()) {
-      request.header("Authorization", "Basic " + basic(secret));
+      headers.put("Authorization", "Basic " + basic(secret));
     } else {
       body.put("client_id", client.id());
       if (secret != null) {
         body.put("client_secret", secret);
       }
     }
-    var response = http.send(request.POST(BodyPublishers.ofString(form(body))));
+    var response = http.send("POST", endpoints.token(), headers, form(body));
     if (response.status() == 400 && "invalid_grant".equals(response.json().get("error"))) {
       throw new Refused(
           "%s does not know this code, or no longer; begin again".formatted(issuer()));
@@ -235,11 +230,8 @@ public final class Provider {
     if (endpoints.userInfo() == null || !(response.get("access_token") instanceof String access)) {
       return Map.of();
     }
-    var request =
-        HttpRequest.newBuilder(endpoints.userInfo())
-            .header("Accept", "application/json")
-            .header("Authorization", "Bearer " + access);
-    var userInfo = http.send(request).requireOk().json();
+    var headers = Map.of("Authorization", "Bearer " + access);
+    var userInfo = http.send("GET", endpoints.userInfo(), headers, "").requireOk().json();
     if (!String.valueOf(claims.get("sub")).equals(userInfo.get("sub"))) {
       throw new Refused("%s speaks of two different people".formatted(issuer()));
     }

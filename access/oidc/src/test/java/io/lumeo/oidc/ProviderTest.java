@@ -9,6 +9,7 @@ import io.lumeo.testing.OpenIdProvider;
 import io.lumeo.testing.OpenIdProvider.Signing;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.net.http.HttpClient;
@@ -23,7 +24,6 @@ import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -281,7 +281,7 @@ class ProviderTest {
         .isInstanceOf(Unavailable.class)
         .hasMessageContaining("has not answered within 300 ms")
         .rootCause()
-        .isInstanceOf(TimeoutException.class)
+        .isInstanceOf(SocketTimeoutException.class)
         .actual();
   }
 

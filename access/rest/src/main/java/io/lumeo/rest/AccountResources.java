@@ -1,16 +1,20 @@
 package io.lumeo.rest;
 
-import static io.lumeo.rest.Shape.many;
-import static io.lumeo.rest.Shape.one;
+import static io.lumeo.http.Shape.many;
+import static io.lumeo.http.Shape.one;
 
 import io.lumeo.accounts.Accounts;
-import io.lumeo.http.Caller;
 import io.lumeo.accounts.LogIn;
-import io.lumeo.http.Role;
-import io.lumeo.http.Scope;
 import io.lumeo.accounts.Session;
 import io.lumeo.accounts.User;
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.Caller;
+import io.lumeo.http.HttpProblem;
+import io.lumeo.http.Role;
+import io.lumeo.http.Route;
+import io.lumeo.http.Scope;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.rest.AccountBodies.LogInRequest;
 import io.lumeo.rest.AccountBodies.PasswordChange;

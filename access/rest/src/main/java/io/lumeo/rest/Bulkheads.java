@@ -1,10 +1,14 @@
 package io.lumeo.rest;
 
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
 import io.lumeo.http.Caller;
 import io.lumeo.http.Exchange;
+import io.lumeo.http.HttpProblem;
+import io.lumeo.http.ProgressListener;
+import io.lumeo.http.Route;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -54,13 +58,14 @@ final class Bulkheads {
   ///
   /// @throws HttpProblem if the deadline passes while it waits for a slot, or while it runs
   Answer answer(Route route, Call call, Exchange exchange) throws IOException {
-    long endNanos = System.nanoTime() + route.deadline.toNanos();
+    long endNanos = System.nanoTime() + route.deadline().toNanos();
     var lane = route.method().equals("GET") ? Lane.READ : Lane.COMPUTATION;
     var leave = enter(route, call.caller(), lane, exchange);
     var progress = new Cancellable(call.progress());
     var task = Workers.start(() -> EntityTag.tagged(route, call.watchedBy(progress)), leave);
     try {
-      return task.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS).writtenByWorker();
+      return task.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
+          .mapSource(Bulkheads::onWorker);
     } catch (ExecutionException e) {
       throw Workers.unwrap(e);
     } catch (InterruptedException _) {
@@ -69,11 +74,20 @@ final class Bulkheads {
       throw new HttpProblem(
           ProblemCode.DEADLINE_EXCEEDED,
           "%s %s was not done within %d s and was given up; ask for less, or try again later"
-              .formatted(route.method(), route.template(), route.deadline.toSeconds()));
+              .formatted(route.method(), route.template(), route.deadline().toSeconds()));
     } finally {
       progress.cancel();
       task.cancel(true);
     }
+  }
+
+  /// A streamed body is computed while it is sent, so that needs a worker too.
+  private static Answer.Source onWorker(Answer.Source source) {
+    return out ->
+        Workers.call(() -> {
+          source.writeTo(out);
+          return out;
+        });
   }
 
   /// Has a worker make a change, and waits until `pending` has an answer.
@@ -123,7 +137,7 @@ final class Bulkheads {
         };
     var free = slots.computeIfAbsent(key, _ -> new Semaphore(most, true));
     try {
-      if (!free.tryAcquire(route.deadline.toNanos(), TimeUnit.NANOSECONDS)) {
+      if (!free.tryAcquire(route.deadline().toNanos(), TimeUnit.NANOSECONDS)) {
         throw new HttpProblem(
             ProblemCode.TOO_MANY,
             "%s has %d such requests under way; read their responses, then ask again"
@@ -147,11 +161,11 @@ final class Bulkheads {
 
   /// Stops work that was given up, and keeps it from writing to a response that is no longer its
   /// own.
-  private static final class Cancellable implements Progress {
-    private final Progress watcher;
+  private static final class Cancellable implements ProgressListener {
+    private final ProgressListener watcher;
     private boolean isCancelled;
 
-    Cancellable(Progress watcher) {
+    Cancellable(ProgressListener watcher) {
       this.watcher = watcher;
     }
 

@@ -1,12 +1,17 @@
 package io.lumeo.rest;
 
-import io.lumeo.http.Caller;
-import io.lumeo.http.Role;
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.Caller;
+import io.lumeo.http.HttpProblem;
+import io.lumeo.http.Request;
+import io.lumeo.http.Role;
+import io.lumeo.http.Route;
+import io.lumeo.http.Router;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Sha256;
-import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -58,7 +63,7 @@ final class ChangeRequests {
   /// may keep somebody from logging out.
   Answer make(Route route, Call call, Request request) throws IOException {
     new RequestAudit(auditor, route, request, call.caller()).admit();
-    if (route.role == null || Verb.of(route).equals(AuditEvent.LOG_OUT)) {
+    if (route.role() == null || Verb.of(route).equals(AuditEvent.LOG_OUT)) {
       return once(route, call, request, Start.ALWAYS);
     }
     request.body().raw(); // no worker, lock or intent waits for a client that sends slowly
@@ -89,7 +94,7 @@ final class ChangeRequests {
 
   private Answer once(Route route, Call call, Request request, Start start) throws IOException {
     var key = call.headers().find("Idempotency-Key");
-    if (key.isEmpty() || route.role == null) {
+    if (key.isEmpty() || route.role() == null) {
       return asTaskOrNow(route, call, request, start);
     }
     if (replies == null) {
@@ -115,7 +120,7 @@ final class ChangeRequests {
   /// As a task, if the caller would rather not wait.
   private Answer asTaskOrNow(Route route, Call call, Request request, Start start)
       throws IOException {
-    var isAsked = request.header("Prefer").contains("respond-async") && route.role != null;
+    var isAsked = request.header("Prefer").contains("respond-async") && route.role() != null;
     if (tasks == null || !isAsked) {
       return serialized(route, call, request, start);
     }
@@ -125,13 +130,13 @@ final class ChangeRequests {
     var task =
         tasks.start(
             call.caller(),
-            route.summary + ": " + object,
+            route.summary() + ": " + object,
             Verb.of(route),
             object,
             progress -> {
               var answer = serialized(route, call.watchedBy(progress), request, Start.ALWAYS);
               // Everybody sees tasks.
-              return route.role == Role.ADMINISTRATOR ? null : answer.keptTree();
+              return route.role() == Role.ADMINISTRATOR ? null : answer.keptTree();
             });
     return Answer.accepted(TaskResources.TASKS + "/" + task.id(), task);
   }
@@ -155,8 +160,8 @@ final class ChangeRequests {
   }
 
   /// The same however the path is written, and whether it has a name or a uuid.
-  private Object identity(Route route, Request request, Caller caller) throws StorageException {
-    return route.isStorageChange
+  private Object identity(Route route, Request request, Caller caller) throws IOException {
+    return route.isStorageChange()
             && Json.at(look(route, request, caller).tree(), "uuid") instanceof String uuid
         ? uuid
         : Router.decode(route.pathOfObject(request.rawPath()));
@@ -164,7 +169,7 @@ final class ChangeRequests {
 
   private static void awaitTurn(ReentrantLock lock, Route route) throws IOException {
     try {
-      if (!lock.tryLock(route.deadline.toNanos(), TimeUnit.NANOSECONDS)) {
+      if (!lock.tryLock(route.deadline().toNanos(), TimeUnit.NANOSECONDS)) {
         throw PendingAnswer.notBegun(route);
       }
     } catch (InterruptedException _) {
@@ -176,7 +181,7 @@ final class ChangeRequests {
     var match = call.headers().find("If-Match");
     var audit = new RequestAudit(auditor, route, request, call.caller());
     try {
-      var isNeeded = match.isPresent() || !route.isStorageChange;
+      var isNeeded = match.isPresent() || !route.isStorageChange();
       var before = isNeeded ? look(route, request, call.caller()) : Look.NOTHING;
       if (match.isPresent()) {
         requireVersion(match.get(), before, request);
@@ -185,7 +190,7 @@ final class ChangeRequests {
         throw before.absence(); // before an intent takes room
       }
       start.allow();
-      if (route.isStorageChange) {
+      if (route.isStorageChange()) {
         var answer = route.answer(call);
         audit.doneElsewhere();
         return answer;
@@ -230,14 +235,7 @@ final class ChangeRequests {
       if (get == null) {
         return Look.NOTHING;
       }
-      var call =
-          new Call(
-              caller,
-              get.path(),
-              Map.of(),
-              _ -> Optional.empty(),
-              () -> new byte[0],
-              Progress.NONE);
+      var call = Call.internal(caller, get.path(), Map.of());
       var tree = get.route().answer(call).keptTree();
       return new Look(tree, EntityTag.of(get.route(), tree), null);
     } catch (StorageException.NotFound absence) {

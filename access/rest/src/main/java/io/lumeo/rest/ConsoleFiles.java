@@ -1,5 +1,6 @@
 package io.lumeo.rest;
 
+import io.lumeo.http.Answer;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.io.UncheckedIOException;

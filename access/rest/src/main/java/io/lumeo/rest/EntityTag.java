@@ -1,5 +1,9 @@
 package io.lumeo.rest;
 
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Sha256;
 import java.io.IOException;
@@ -17,7 +21,7 @@ final class EntityTag {
   /// Answers a call that changes nothing, with an ETag if the response is one object.
   static Answer tagged(Route route, Call call) throws IOException {
     var answer = route.answer(call);
-    return route.gives instanceof Shape.One && !route.isChange && answer.status() == 200
+    return route.gives() instanceof Shape.One && !route.isChange() && answer.status() == 200
         ? of(route, answer.keptTree()).map(tag -> answer.with("ETag", tag)).orElse(answer)
         : answer;
   }
@@ -27,9 +31,9 @@ final class EntityTag {
       return Optional.empty();
     }
     var values =
-        route.versionedBy.isEmpty()
+        route.versionFields().isEmpty()
             ? List.of(object)
-            : route.versionedBy.stream().map(object::get).toList();
+            : route.versionFields().stream().map(object::get).toList();
     return Optional.of("\"" + Sha256.hex(Json.text(values)).substring(0, 24) + "\"");
   }
 

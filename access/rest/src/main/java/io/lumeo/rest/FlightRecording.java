@@ -1,6 +1,8 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;

@@ -1,6 +1,8 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Answer;
+import io.lumeo.http.HttpProblem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;

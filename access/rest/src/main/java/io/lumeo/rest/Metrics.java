@@ -1,5 +1,6 @@
 package io.lumeo.rest;
 
+import io.lumeo.http.Answer;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
 import io.lumeo.pools.OpenPool;

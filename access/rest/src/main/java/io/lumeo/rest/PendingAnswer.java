@@ -1,7 +1,10 @@
 package io.lumeo.rest;
 
+import io.lumeo.http.Answer;
+import io.lumeo.http.HttpProblem;
+import io.lumeo.http.ProgressListener;
+import io.lumeo.http.Route;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.System.Logger;
@@ -17,21 +20,21 @@ import java.util.concurrent.TimeoutException;
 /// At the route's deadline the caller is answered. A change that has not begun by then never
 /// begins; one that has is finished and recorded. It is never interrupted, which would close the
 /// files it writes. Safe for use by several threads.
-final class PendingAnswer implements Progress {
+final class PendingAnswer implements ProgressListener {
   private static final Logger LOG = System.getLogger(PendingAnswer.class.getName());
 
   private final Route route;
-  private final Progress watcher;
+  private final ProgressListener watcher;
   private volatile long endNanos;
   private volatile boolean isStopping;
   private boolean hasBegun;
   private boolean isAnswered;
 
   /// @param watcher of the caller; each report to it starts the deadline anew
-  PendingAnswer(Route route, Progress watcher) {
+  PendingAnswer(Route route, ProgressListener watcher) {
     this.route = route;
     this.watcher = watcher;
-    this.endNanos = System.nanoTime() + route.deadline.toNanos();
+    this.endNanos = System.nanoTime() + route.deadline().toNanos();
   }
 
   /// The response to a change abandoned before it began.
@@ -39,7 +42,7 @@ final class PendingAnswer implements Progress {
     return new HttpProblem(
         ProblemCode.DEADLINE_EXCEEDED,
         "%s %s could not begin within %d s, and nothing was done; try again later"
-            .formatted(route.method(), route.template(), route.deadline.toSeconds()));
+            .formatted(route.method(), route.template(), route.deadline().toSeconds()));
   }
 
   /// Runs the change, on the worker. A fault that no caller is left to hear of is logged.
@@ -70,10 +73,10 @@ final class PendingAnswer implements Progress {
 
   @Override
   public synchronized boolean update(long done, long total) {
-    if (isAnswered || watcher.equals(Progress.NONE)) {
+    if (isAnswered || watcher.equals(ProgressListener.NONE)) {
       return !isStopping;
     }
-    endNanos = System.nanoTime() + route.deadline.toNanos();
+    endNanos = System.nanoTime() + route.deadline().toNanos();
     return watcher.update(done, total);
   }
 
@@ -114,6 +117,6 @@ final class PendingAnswer implements Progress {
     return new HttpProblem(
         ProblemCode.STILL_RUNNING,
         "%s %s is not done after %d s and goes on; see its outcome in the audit record, or repeat it with the same Idempotency-Key"
-            .formatted(route.method(), route.template(), route.deadline.toSeconds()));
+            .formatted(route.method(), route.template(), route.deadline().toSeconds()));
   }
 }

@@ -5,6 +5,8 @@ import io.lumeo.accounts.ExternalIdentity;
 import io.lumeo.accounts.GroupRoles;
 import io.lumeo.accounts.LogIn;
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Call;
+import io.lumeo.http.HttpProblem;
 import io.lumeo.oidc.Attempt;
 import io.lumeo.oidc.Identity;
 import io.lumeo.oidc.Provider;

@@ -1,13 +1,19 @@
 package io.lumeo.rest;
 
+import io.lumeo.http.Answer;
 import io.lumeo.http.Caller;
+import io.lumeo.http.ErrorResponse;
+import io.lumeo.http.Request;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.service.audit.Difference;
-import io.lumeo.service.client.ErrorResponse;
 import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +45,8 @@ final class RequestAudit {
   /// What a request is about, as its path names it: `volumes/db`.
   static String object(Route route, Request request) {
     var path = Verb.isAct(route) ? route.pathOfObject(request.rawPath()) : request.rawPath();
-    return Router.unescape(path.substring(path.startsWith(API) ? API.length() : 1));
+    var name = path.substring(path.startsWith(API) ? API.length() : 1);
+    return URLDecoder.decode(name.replace("+", "%2B"), StandardCharsets.UTF_8);
   }
 
   /// Refuses a change that is unauthorized, or whose record has no room.
@@ -123,7 +130,7 @@ final class RequestAudit {
 
   /// The name of what the request is to make; empty if it makes nothing that has one.
   private String wantedName() throws IOException {
-    var hasBody = isCreation() && !(route.takes instanceof Shape.Nothing);
+    var hasBody = isCreation() && !(route.takes() instanceof Shape.Nothing);
     return hasBody && Json.at(Json.read(request.body().bytes()), "name") instanceof String name
         ? name
         : "";

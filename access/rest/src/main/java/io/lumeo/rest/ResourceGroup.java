@@ -1,5 +1,6 @@
 package io.lumeo.rest;
 
+import io.lumeo.http.Route;
 import java.util.List;
 
 /// A group of related REST routes.

@@ -1,30 +1,25 @@
 package io.lumeo.rest;
 
-import io.helidon.http.DirectHandler;
-import io.helidon.http.HeaderNames;
-import io.helidon.http.Status;
-import io.helidon.webserver.ListenerConfig;
-import io.helidon.webserver.WebServer;
-import io.helidon.webserver.http.DirectHandlers;
 import io.lumeo.accounts.Accounts;
 import io.lumeo.accounts.GroupRoles;
 import io.lumeo.block.StorageException;
-import io.lumeo.http.CertificateWatch;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Authenticator;
 import io.lumeo.http.Certificates;
-import io.lumeo.http.ConnectionLimits;
 import io.lumeo.http.HttpLimits;
+import io.lumeo.http.HttpServer;
+import io.lumeo.http.Route;
+import io.lumeo.http.Router;
+import io.lumeo.http.SlowRequests;
 import io.lumeo.oidc.Provider;
 import io.lumeo.pools.OpenPool;
-import io.lumeo.problem.ProblemCode;
-import io.lumeo.service.client.ErrorResponse;
 import io.lumeo.service.client.Token;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
+import java.net.SocketException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -37,79 +32,58 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Serves resources and the console over HTTP/1.1.
+/// Serves resources and the console over HTTP.
 ///
-/// A request goes from the [HttpAdapter], where the web server ends, to the [Dispatcher]. There the
-/// [Authenticator] says who asks and the [Router] what is asked; and what changes something goes
-/// through [ChangeRequests], the rest through [Bulkheads].
+/// A request goes from the [HttpServer] to the [Dispatcher]. There the [Authenticator] says who
+/// asks and the [Router] what is asked; and what changes something goes through [ChangeRequests],
+/// the rest through [Bulkheads].
 public final class RestServer implements AutoCloseable {
 
-  private static final Duration STOP_GRACE = Duration.ofSeconds(5);
-
-  /// As the web server has it.
-  private static final int MOST_HEADERS_KIB = 16;
-
-  /// The web server's name for the remote listener.
-  private static final String OPEN = "open";
-
-  private final InetSocketAddress wanted;
   private final Events events;
   private final @Nullable Tasks tasks;
-  private final ConnectionLimits connections;
-
   private final Bulkheads bulkheads = new Bulkheads();
-  private final WebServer server;
-  private final @Nullable Open open;
-  private final Optional<CertificateWatch> certificates;
   private final List<Route> routes;
+  private final HttpServer server;
+  private final InetSocketAddress address;
+  private final Optional<InetSocketAddress> openAddress;
 
   private RestServer(Builder settings) throws IOException {
-    this.wanted = settings.address;
     this.events = settings.events;
     this.tasks = settings.tasks;
-    this.open = settings.open;
     this.routes = settings.routes();
-    this.connections = new ConnectionLimits(settings.limits, settings.proxies);
     var router = new Router(routes);
     var dispatcher =
         new Dispatcher(
-            new Authenticator(settings.names, settings.token, settings.accounts),
+            new AccountCredentials(settings.names, settings.token, settings.accounts),
             router,
             new ChangeRequests(router, settings.auditor, tasks, settings.replies, bulkheads),
             new ConsoleFiles(RestServer.class.getClassLoader()),
-            bulkheads);
-    var proxies = new Proxies(settings.proxies);
-    var adapter = new HttpAdapter(settings.token, dispatcher, settings.slow, proxies, connections);
-    var builder = WebServer.builder().shutdownHook(false).shutdownGracePeriod(STOP_GRACE);
-    listen(builder, wanted);
-    builder.routing(routing -> routing.any(adapter::handle));
-    if (open == null) {
-      this.server = builder.build();
-      this.certificates = Optional.empty();
-      return;
+            bulkheads,
+            settings.slow);
+    this.server = new HttpServer(HttpServer.Profile.API, settings.limits, settings.proxies);
+    try {
+      var open = settings.open;
+      this.address = listen(settings.address, null, dispatcher);
+      this.openAddress =
+          open == null
+              ? Optional.empty()
+              : Optional.of(listen(open.address(), open.certificates(), dispatcher));
+    } catch (IOException e) {
+      server.close();
+      throw e;
     }
-    // With NIO it would ask a name server about each client.
-    var socket = ListenerConfig.builder().name(OPEN).useNio(false).tls(open.certificates().read());
-    listen(socket, open.address());
-    builder.putSocket(OPEN, socket.build()).routing(OPEN, routing -> routing.any(adapter::handle));
-    this.server = builder.build();
-    this.certificates =
-        Optional.of(
-            new CertificateWatch(open.certificates(), next -> server.reloadTls(OPEN, next)));
   }
 
-  /// Gives both listeners the same limits.
-  private void listen(ListenerConfig.BuilderBase<?, ?> socket, InetSocketAddress address) {
-    var refusals = DirectHandlers.builder();
-    for (var event : DirectHandler.EventType.values()) {
-      refusals.addHandler(event, RestServer::refuse);
+  private InetSocketAddress listen(
+      InetSocketAddress wanted, @Nullable Certificates certificates, Dispatcher dispatcher)
+      throws IOException {
+    try {
+      return server.listen(wanted, certificates, dispatcher);
+    } catch (SocketException e) {
+      throw new StorageException.Busy(
+          "REST cannot listen on %s:%d: %s; stop what listens there or choose another address"
+              .formatted(wanted.getAddress().getHostAddress(), wanted.getPort(), e.getMessage()));
     }
-    socket
-        .address(address.getAddress())
-        .port(address.getPort())
-        .connectionOptions(connections)
-        .maxPayloadSize(ReceivedBody.LONGEST_BYTES)
-        .directHandlers(refusals.build());
   }
 
   /// The listener for other machines.
@@ -127,7 +101,6 @@ public final class RestServer implements AutoCloseable {
 
   /// A server's settings.
   public static final class Builder {
-    private static final Set<String> OUR_HOSTS = Set.of("localhost", "127.0.0.1", "[::1]");
 
     private final InetSocketAddress address;
     private final Token token;
@@ -135,11 +108,11 @@ public final class RestServer implements AutoCloseable {
     private final String version;
     private final List<ResourceGroup> groups = new ArrayList<>();
     private final List<Answer.Source> metrics = new ArrayList<>();
-    private final Set<String> names = new HashSet<>(OUR_HOSTS);
+    private final Set<String> names = new HashSet<>();
     private @Nullable OpenPool pool;
     private Events events = new Events();
     private Auditor auditor = _ -> {};
-    private SlowRequests slow = new SlowRequests(SlowRequests.SLOW);
+    private final SlowRequests slow = new SlowRequests(Duration.ofMillis(250), 200);
     private @Nullable Accounts accounts;
     private @Nullable ProviderLogIn provider;
     private @Nullable Tasks tasks;
@@ -237,12 +210,6 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Remembers requests that take at least this long.
-    Builder slow(Duration least) {
-      slow = new SlowRequests(least);
-      return this;
-    }
-
     /// Sets other limits than the usual ones.
     Builder limits(HttpLimits other) {
       limits = other;
@@ -253,18 +220,7 @@ public final class RestServer implements AutoCloseable {
     ///
     /// @throws StorageException.Busy if the port is taken
     public RestServer start() throws IOException {
-      requireFree(address);
-      if (open != null) {
-        requireFree(open.address());
-      }
-      var rest = new RestServer(this);
-      rest.server.start();
-      if (!rest.server.isRunning()) {
-        throw new StorageException.Busy(
-            "REST did not start on %s:%d; the log says why"
-                .formatted(address.getAddress().getHostAddress(), address.getPort()));
-      }
-      return rest;
+      return new RestServer(this);
     }
 
     /// The groups that describe all routes get the list while it is filled, and read it later.
@@ -284,17 +240,6 @@ public final class RestServer implements AutoCloseable {
     }
   }
 
-  /// The web server only logs that it could not listen; the caller must know.
-  private static void requireFree(InetSocketAddress address) throws StorageException {
-    try (var probe = new ServerSocket()) {
-      probe.bind(address);
-    } catch (IOException e) {
-      throw new StorageException.Busy(
-          "REST cannot listen on %s:%d: %s; stop what listens there or choose another address"
-              .formatted(address.getAddress().getHostAddress(), address.getPort(), e.getMessage()));
-    }
-  }
-
   /// Every route that it answers.
   public List<Route> routes() {
     return routes;
@@ -302,13 +247,12 @@ public final class RestServer implements AutoCloseable {
 
   /// Where it listens.
   public InetSocketAddress address() {
-    return new InetSocketAddress(wanted.getAddress(), server.port());
+    return address;
   }
 
   /// Where other machines find it, if they may.
   public Optional<InetSocketAddress> openAddress() {
-    return Optional.ofNullable(open)
-        .map(door -> new InetSocketAddress(door.address().getAddress(), server.port(OPEN)));
+    return openAddress;
   }
 
   /// Takes no new requests, lets those under way end, and stops.
@@ -318,41 +262,7 @@ public final class RestServer implements AutoCloseable {
     if (tasks != null) {
       tasks.close();
     }
-    certificates.ifPresent(CertificateWatch::close);
-    server.stop();
-    connections.closeAll();
+    server.close();
     bulkheads.stopChanges();
-  }
-
-  /// What never reached a resource: a request that is not HTTP, too large, or of another version.
-  private static DirectHandler.TransportResponse refuse(
-      DirectHandler.TransportRequest request,
-      DirectHandler.EventType event,
-      Status status,
-      io.helidon.http.ServerResponseHeaders headers,
-      String message) {
-    var kind =
-        switch (status.code()) {
-          case 404 -> ProblemCode.NOT_FOUND;
-          case 413 -> ProblemCode.TOO_LARGE;
-          case 500 -> ProblemCode.INTERNAL;
-          default -> ProblemCode.BAD_REQUEST;
-        };
-    var detail =
-        switch (kind) {
-          case INTERNAL -> "the request failed; the server's log says why";
-          case BAD_REQUEST ->
-              "%s: send HTTP/1.1 with one Host, one length, and headers of %d KiB at most"
-                  .formatted(status.reasonPhrase(), MOST_HEADERS_KIB);
-          default -> status.reasonPhrase();
-        };
-    var problem = ErrorResponse.of(kind, detail);
-    return DirectHandler.TransportResponse.builder()
-        .status(Status.create(problem.status()))
-        .headers(headers)
-        .header(HeaderNames.CONTENT_TYPE, ErrorResponse.MEDIA_TYPE)
-        .keepAlive(false)
-        .entity(Json.write(problem))
-        .build();
   }
 }

@@ -1,21 +1,56 @@
 package io.lumeo.rest;
 
-import static io.lumeo.rest.Shape.many;
-import static io.lumeo.rest.Shape.one;
-import static io.lumeo.rest.Shape.other;
+import static io.lumeo.http.Shape.many;
+import static io.lumeo.http.Shape.one;
+import static io.lumeo.http.Shape.other;
 
-import io.lumeo.http.Role;
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.HttpProblem;
+import io.lumeo.http.OpenApi;
+import io.lumeo.http.Role;
+import io.lumeo.http.Route;
+import io.lumeo.http.SlowRequests;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.HealthView;
 import io.lumeo.thin.PoolMode;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes about the server itself: health, metrics, events and the index.
 final class ServerResources implements ResourceGroup {
+  private static final String DESCRIPTION =
+      """
+      Storage as this process sees it. What takes long (deleting, trimming, rolling back, counting) \
+      tells how far it is, a line of JSON each, when it is asked for application/x-ndjson; or is done \
+      as a task when the request says 'Prefer: respond-async'. A change that carries an \
+      Idempotency-Key is made once however often it is sent, and one with If-Match only to the \
+      version that it names. A change that outlasts its deadline is answered with 504 and goes on.\
+      """;
+
+  private static final Map<String, String> TOKEN =
+      Map.of(
+          "type",
+          "http",
+          "scheme",
+          "bearer",
+          "description",
+          "the content of the file 'token' in the server's directory, or one that was made; that one may have scopes, which are paths without /api/v1/: it is for these and what lies below them");
+  private static final Map<String, String> SESSION =
+      Map.of(
+          "type",
+          "apiKey",
+          "in",
+          "cookie",
+          "name",
+          "lumeo-session",
+          "description",
+          "what POST /api/v1/session sets; a change shows X-CSRF-Token besides");
+
   private final String instance;
   private final String version;
   private final @Nullable OpenPool pool;
@@ -122,13 +157,26 @@ final class ServerResources implements ResourceGroup {
   /// Made once, and shared by all who ask.
   private synchronized Answer description() {
     if (description == null) {
-      description = Answer.ok(OpenApi.describe(all, version));
+      description = Answer.ok(OpenApi.describe(all, info(version)));
     }
     return description;
   }
 
+  static OpenApi.Info info(String version) {
+    return new OpenApi.Info(
+        "Lumeo", version, DESCRIPTION, Map.of("token", TOKEN, "session", SESSION), name -> name);
+  }
+
   private Answer events(Call call) {
     var seen = call.headers().find("Last-Event-ID");
-    return Answer.flowing(Events.MEDIA_TYPE, out -> events.stream(seen, out));
+    return Answer.flowing(
+        Events.MEDIA_TYPE,
+        out -> {
+          try {
+            events.stream(seen, out);
+          } catch (HttpProblem | StorageException.Denied expected) {
+            // The caller has lost access: the stream ends normally, and reconnecting reports why.
+          }
+        });
   }
 }

@@ -1,8 +1,11 @@
 package io.lumeo.rest;
 
-import static io.lumeo.rest.Shape.many;
-import static io.lumeo.rest.Shape.one;
+import static io.lumeo.http.Shape.many;
+import static io.lumeo.http.Shape.one;
 
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.Route;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-import io.lumeo.service.client.ErrorResponse;
+import io.lumeo.http.ErrorResponse;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

@@ -1,13 +1,14 @@
 package io.lumeo.rest;
 
-import io.lumeo.http.Caller;
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Caller;
+import io.lumeo.http.ErrorResponse;
+import io.lumeo.http.ProgressListener;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.service.client.ErrorResponse;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Records;
-import io.lumeo.thin.Progress;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.System.Logger;
@@ -118,7 +119,7 @@ public final class Tasks implements AutoCloseable {
   @FunctionalInterface
   public interface Work {
     /// Does it, and returns what came of it: a record, a tree, or null.
-    @Nullable Object run(Progress progress) throws IOException;
+    @Nullable Object run(ProgressListener progress) throws IOException;
   }
 
   /// Begins to do something.
@@ -204,7 +205,7 @@ public final class Tasks implements AutoCloseable {
   }
 
   /// A running task; its work reports progress to it.
-  final class Running implements Progress {
+  final class Running implements ProgressListener {
     private static final long TOLD_NANOS = Duration.ofMillis(250).toNanos();
 
     private final CountDownLatch over = new CountDownLatch(1);
@@ -237,10 +238,13 @@ public final class Tasks implements AutoCloseable {
       try {
         var result = work.run(this);
         end(TaskView.State.DONE, null, result);
-      } catch (InterruptedIOException e) {
-        end(TaskView.State.CANCELLED, ErrorResponse.of(e), null);
       } catch (IOException e) {
-        end(TaskView.State.FAILED, ErrorResponse.of(e), null);
+        var isCancelled =
+            e instanceof InterruptedIOException || e.getCause() instanceof StorageFailure.Cancelled;
+        end(
+            isCancelled ? TaskView.State.CANCELLED : TaskView.State.FAILED,
+            ErrorResponse.of(e),
+            null);
       } catch (RuntimeException | Error e) {
         LOG.log(Level.ERROR, view.title() + " failed", e);
         end(TaskView.State.FAILED, ErrorResponse.of(e), null);
@@ -258,7 +262,8 @@ public final class Tasks implements AutoCloseable {
     }
 
     /// Links it to a plan, which outlives the process.
-    void isDoneBy(String plan) {
+    @Override
+    public void isDoneBy(String plan) {
       view = Records.with(view, "plan", plan);
       store.save(view);
     }

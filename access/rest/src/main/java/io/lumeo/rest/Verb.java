@@ -1,5 +1,6 @@
 package io.lumeo.rest;
 
+import io.lumeo.http.Route;
 import java.util.List;
 
 /// A route's audit verb: `POST /api/v1/systems/S/volumes` is `volume.create`, and `POST
@@ -20,7 +21,7 @@ final class Verb {
   }
 
   private static List<String> nouns(Route route) {
-    return route.segments.stream()
+    return route.segments().stream()
         .filter(segment -> !segment.startsWith("{"))
         .filter(segment -> !List.of("api", "v1", "systems").contains(segment))
         .map(Verb::singular)

@@ -2,9 +2,9 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.http.Caller;
 import io.lumeo.http.Role;
-import io.lumeo.block.StorageException;
 import io.lumeo.thin.Progress;
 import io.lumeo.thin.Volume;
 import java.io.IOException;
@@ -188,7 +188,9 @@ class ChangeRequestsTest {
     try (var full = new Api(other, pool -> pool, builder -> builder.auditor(failing))) {
 
       for (var route : full.server.routes()) {
-        if (route.isChange && !route.isStorageChange && !route.template().endsWith("/session")) {
+        if (route.isChange()
+            && !route.isStorageChange()
+            && !route.template().endsWith("/session")) {
           var path = route.template().replaceAll("\\{\\w+}", "v");
           var status = full.own(route.method(), path, "{}").statusCode();
           assertThat(status)

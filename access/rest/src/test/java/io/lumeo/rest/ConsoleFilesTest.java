@@ -2,6 +2,7 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.http.Answer;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;

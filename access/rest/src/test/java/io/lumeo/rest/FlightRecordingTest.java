@@ -2,15 +2,15 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
 import io.lumeo.http.Caller;
-import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import jdk.jfr.Configuration;
 import jdk.jfr.Recording;
@@ -39,14 +39,7 @@ class FlightRecordingTest {
   }
 
   private static byte[] record() throws IOException {
-    var call =
-        new Call(
-            Caller.nobody("::1"),
-            Map.of(),
-            Map.of("seconds", "1"),
-            _ -> Optional.empty(),
-            () -> new byte[0],
-            Progress.NONE);
+    var call = Call.internal(Caller.nobody("::1"), Map.of(), Map.of("seconds", "1"));
     return ((Answer.Whole) new FlightRecording().answer(call).content()).bytes();
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.http.HttpLimits;
+import io.lumeo.http.ReceivedBody;
 import io.lumeo.testing.Timeouts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

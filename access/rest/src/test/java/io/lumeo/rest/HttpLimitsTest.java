@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.http.Role;
+import io.lumeo.http.Answer;
 import io.lumeo.http.HttpLimits;
+import io.lumeo.http.Role;
+import io.lumeo.http.Route;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -2,7 +2,11 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.http.Answer;
+import io.lumeo.http.OpenApi;
 import io.lumeo.http.Role;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Inventory;
@@ -35,7 +39,7 @@ class OpenApiTest {
                 Route.of("POST", "/snapshots", "takes one", _ -> Answer.nothing())
                     .needs(Role.ADMINISTRATOR)
                     .taking(Shape.one(SnapshotRequest.class))),
-            "1");
+            ServerResources.info("1"));
 
     assertThat(at(document, "components", "schemas", "SnapshotRequest").get("required"))
         .isEqualTo(List.of("name", "origin"));
@@ -58,7 +62,7 @@ class OpenApiTest {
                     .taking(Shape.one(type)))
             .toList();
 
-    var schemas = at(OpenApi.describe(routes, "1"), "components", "schemas");
+    var schemas = at(OpenApi.describe(routes, ServerResources.info("1")), "components", "schemas");
 
     assertThat((List<?>) at(schemas, "Change").get("oneOf"))
         .hasSameSizeAs(Records.subtypes(Change.class));
@@ -76,7 +80,7 @@ class OpenApiTest {
                     .taking(Shape.one(type)))
             .toList();
 
-    var schemas = at(OpenApi.describe(routes, "1"), "components", "schemas");
+    var schemas = at(OpenApi.describe(routes, ServerResources.info("1")), "components", "schemas");
 
     assertThat(at(schemas, "rest.OpenApiTest.Trim").get("required")).isEqualTo(List.of("other"));
   }

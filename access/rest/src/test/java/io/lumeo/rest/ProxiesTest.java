@@ -2,6 +2,7 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.http.Proxies;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.Arrays;

@@ -323,7 +323,6 @@ class RestServerTest extends RestServerTestBase {
           POST   | /api/v1/systems/local/volumes        | {"name":"v","sizeBytes":0}   | 400 | 0 bytes
           DELETE | /api/v1/systems/local/volumes        | ^^                    | 405 | it takes GET, POST
           PUT    | /api/v1/systems/local/volumes/v      | {}                    | 405 | it takes DELETE, GET, PATCH
-          GET    | /api/v1/volumes/v      | ^^                    | 404 | ask /api/v1/systems/_own/volumes/v
           GET    | /api/v1/nothing        | ^^                    | 404 | there is no resource
           GET    | /nothing.js            | ^^                    | 404 | there is no resource
           POST   | /                      | ^^                    | 405 | it takes GET

@@ -3,8 +3,8 @@ package io.lumeo.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.http.Caller;
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Caller;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.time.Clock;

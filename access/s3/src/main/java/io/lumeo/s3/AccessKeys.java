@@ -2,11 +2,11 @@ package io.lumeo.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.http.Role;
-import io.lumeo.http.Secrets;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.S3Properties;
+import io.lumeo.http.Role;
+import io.lumeo.http.Secrets;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;

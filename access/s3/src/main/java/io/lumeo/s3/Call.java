@@ -2,8 +2,8 @@ package io.lumeo.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.http.Role;
 import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.storage.Records;
 

@@ -1,5 +1,6 @@
 package io.lumeo.s3;
 
+import io.lumeo.http.PercentCoding;
 import io.lumeo.s3.S3Exception.Code;
 import org.jspecify.annotations.Nullable;
 

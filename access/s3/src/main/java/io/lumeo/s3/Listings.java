@@ -2,12 +2,12 @@ package io.lumeo.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.http.Role;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.FilePage;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileQuery.Scope;
 import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.util.Base64;

@@ -1,8 +1,8 @@
 package io.lumeo.s3;
 
-import io.lumeo.http.Role;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.BufferedInputStream;
 import java.io.IOException;

@@ -1,12 +1,13 @@
 package io.lumeo.s3;
 
+import io.lumeo.http.PercentCoding;
 import io.lumeo.s3.S3Exception.Code;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// An HTTP request, not yet believed.
@@ -21,45 +22,16 @@ record Request(
     Map<String, String> query,
     Map<String, String> headers,
     InputStream body) {
-  private static final Pattern TOKEN = Pattern.compile("[-!#$%&'*+.^_`|~0-9a-z]+");
 
   /// From path and query as they were sent.
   static Request of(
       String method, String path, String query, Map<String, String> headers, InputStream body)
-      throws S3Exception {
+      throws IOException {
     if (!path.startsWith("/")) {
       throw Code.INVALID_URI.because("the path does not begin with a slash");
     }
-    return new Request(method, PercentCoding.decode(path), parameters(query), headers, body);
-  }
-
-  /// Whether a proxy in front must see the end of a request with these headers where this server
-  /// does. If not, what follows on the connection may have been smuggled past it.
-  static boolean hasOneEnd(Map<String, String> headers) {
-    var length = headers.get("content-length");
-    var coding = headers.get("transfer-encoding");
-    return headers.keySet().stream().allMatch(Request::isHeaderName)
-        && headers.values().stream().noneMatch(it -> it.contains("\n") || it.contains("\r"))
-        && (coding == null
-            ? length == null || length.matches("\\d{1,18}")
-            : length == null && coding.equals("chunked"));
-  }
-
-  /// In lower case.
-  static boolean isHeaderName(String name) {
-    return TOKEN.matcher(name).matches();
-  }
-
-  static Map<String, String> parameters(String query) throws S3Exception {
-    var parameters = new HashMap<String, String>();
-    for (var pair : query.replace('+', ' ').split("&", -1)) {
-      var sides = pair.split("=", 2);
-      var value = sides.length == 2 ? PercentCoding.decode(sides[1]) : "";
-      if (!pair.isEmpty() && parameters.put(PercentCoding.decode(sides[0]), value) != null) {
-        throw Code.INVALID_ARGUMENT.because("a parameter is given twice");
-      }
-    }
-    return parameters;
+    return new Request(
+        method, PercentCoding.decode(path), PercentCoding.parameters(query), headers, body);
   }
 
   Optional<String> header(String name) {

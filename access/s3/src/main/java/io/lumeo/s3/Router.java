@@ -1,6 +1,7 @@
 package io.lumeo.s3;
 
 import io.lumeo.cluster.files.FileStore;
+import io.lumeo.http.PercentCoding;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.time.InstantSource;

@@ -1,6 +1,8 @@
 package io.lumeo.s3;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.http.HttpProblem;
 import java.io.IOException;
 import java.util.Map;
 
@@ -75,9 +77,22 @@ final class S3Exception extends IOException {
   static S3Exception of(Exception failure) {
     return switch (failure) {
       case S3Exception refusal -> refusal;
+      case HttpProblem malformed -> of(malformed);
+      case StorageException.InvalidArgument invalid ->
+          Code.INVALID_ARGUMENT.because(invalid.problem().detail());
       case ClusterException cluster -> of(cluster);
       default -> internal();
     };
+  }
+
+  private static S3Exception of(HttpProblem malformed) {
+    var code =
+        switch (malformed.problem().code()) {
+          case INVALID_ARGUMENT -> Code.INVALID_URI;
+          case BAD_REQUEST -> Code.INCOMPLETE_BODY;
+          default -> Code.INVALID_REQUEST;
+        };
+    return code.because(malformed.problem().detail());
   }
 
   private static S3Exception of(ClusterException failure) {

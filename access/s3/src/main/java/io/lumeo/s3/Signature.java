@@ -3,6 +3,7 @@ package io.lumeo.s3;
 import static io.lumeo.storage.SigningKey.ALGORITHM;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lumeo.http.PercentCoding;
 import io.lumeo.s3.S3Exception.Code;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,10 +1,11 @@
 package io.lumeo.s3;
 
-import io.lumeo.http.Role;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.http.PercentCoding;
+import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.security.DigestInputStream;

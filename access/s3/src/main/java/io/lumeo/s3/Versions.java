@@ -1,10 +1,11 @@
 package io.lumeo.s3;
 
-import io.lumeo.http.Role;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.http.PercentCoding;
+import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -53,7 +54,7 @@ final class Versions {
     if (names.length < 2 || names[1].isEmpty() || !Buckets.isName(names[0])) {
       throw Code.INVALID_ARGUMENT.because("write the source of a copy as BUCKET/KEY");
     }
-    var version = sides.length == 2 ? Request.parameters(sides[1]).get("versionId") : null;
+    var version = sides.length == 2 ? PercentCoding.parameters(sides[1]).get("versionId") : null;
     var file = existing(names[0], call.path(Role.VIEWER, names[0], names[1]), version);
     var conditions = new Conditions(call.request(), COPY_SOURCE + "-");
     conditions.requireMatch(file);

@@ -4,6 +4,8 @@ import static io.lumeo.s3.SignatureTest.refused;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.http.HeaderSyntax;
+import io.lumeo.http.PercentCoding;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -43,7 +45,7 @@ class HostileS3InputTest {
     for (var hostile : List.of("%", "%4", "%zz", "%C0%AF", "%ED%A0%80", "é")) {
       refused(Code.INVALID_URI, () -> PercentCoding.decode(hostile));
     }
-    refused(Code.INVALID_ARGUMENT, () -> Request.parameters("prefix=mine/&%70refix="));
+    refused(Code.INVALID_ARGUMENT, () -> PercentCoding.parameters("prefix=mine/&%70refix="));
   }
 
   @Test
@@ -53,7 +55,7 @@ class HostileS3InputTest {
                 Map.of("host", "a"),
                 Map.of("content-length", "5"),
                 Map.of("transfer-encoding", "chunked")))
-        .allMatch(Request::hasOneEnd);
+        .allMatch(HeaderSyntax::hasOneEnd);
     assertThat(
             List.of(
                 Map.of("content-length", "5", "transfer-encoding", "chunked"),
@@ -62,7 +64,7 @@ class HostileS3InputTest {
                 Map.of("transfer-encoding", "identity,chunked"),
                 Map.of("transfer-encoding ", "chunked"),
                 Map.of("note", "a\nContent-Length: 5")))
-        .noneMatch(Request::hasOneEnd);
+        .noneMatch(HeaderSyntax::hasOneEnd);
   }
 
   @Test

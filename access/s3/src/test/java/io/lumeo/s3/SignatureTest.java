@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.lumeo.http.PercentCoding;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -167,7 +168,7 @@ class SignatureTest {
 
   private static Request request(
       String method, String path, String query, Map<String, String> headers, String body)
-      throws S3Exception {
+      throws IOException {
     return Request.of(method, path, query, headers, new ByteArrayInputStream(body.getBytes(UTF_8)));
   }
 
@@ -177,9 +178,9 @@ class SignatureTest {
   }
 
   static void refused(Code code, ThrowingCallable call) {
-    assertThatExceptionOfType(S3Exception.class)
+    assertThatExceptionOfType(IOException.class)
         .isThrownBy(call)
-        .extracting(S3Exception::code)
+        .extracting(failure -> S3Exception.of(failure).code())
         .isEqualTo(code);
   }
 }

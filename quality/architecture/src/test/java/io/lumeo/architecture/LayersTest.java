@@ -29,6 +29,7 @@ class LayersTest {
   /// another.
   private static final Set<String> AGENT =
       Set.of(
+          "http",
           "agent",
           "agent.runs",
           "agent.watch",
@@ -68,7 +69,7 @@ class LayersTest {
               entry("forecasts", Set.of("storage", "state")),
               entry("configuration", Set.of("alerts", "policies", "state", "storage")),
               entry("audit", Set.of("state", "storage")),
-              entry("alerts", Set.of("storage", "state")),
+              entry("alerts", Set.of("http", "storage", "state")),
               entry("reports", Set.of("storage", "alerts")),
               entry("agent", AGENT),
               entry("agent.runs", AGENT),
@@ -98,11 +99,16 @@ class LayersTest {
                       "cluster.protocol",
                       "storage",
                       "block")),
-              entry("cluster.network", Set.of("cluster.protocol", "storage", "block")),
+              entry("cluster.network", Set.of("http", "cluster.protocol", "storage", "block")),
               entry(
                   "cluster.api",
                   Set.of(
-                      "cluster.files", "cluster.network", "cluster.protocol", "storage", "block")),
+                      "http",
+                      "cluster.files",
+                      "cluster.network",
+                      "cluster.protocol",
+                      "storage",
+                      "block")),
               entry(
                   "cluster.consensus",
                   Set.of("cluster.network", "cluster.protocol", "storage", "block")),
@@ -144,13 +150,10 @@ class LayersTest {
                       "cluster.protocol",
                       "storage",
                       "block")),
-              entry("accounts", Set.of("state", "block")),
-              entry("oidc", Set.of()),
-              entry("http", Set.of("block")),
-              entry(
-                  "s3",
-                  Set.of(
-                      "accounts", "cluster.files", "cluster.protocol", "http", "storage", "block")),
+              entry("accounts", Set.of("http", "state", "storage", "block")),
+              entry("oidc", Set.of("http")),
+              entry("http", Set.of("block", "storage")),
+              entry("s3", Set.of("cluster.files", "cluster.protocol", "http", "storage", "block")),
               entry(
                   "fuse",
                   Set.of("cluster.files", "cluster.protocol", "commands", "block", "block.linux")),
@@ -169,6 +172,7 @@ class LayersTest {
               entry(
                   "service",
                   Set.of(
+                      "http",
                       "accounts",
                       "agent",
                       "agent.runs",
@@ -201,6 +205,7 @@ class LayersTest {
               entry(
                   "rest.operations",
                   Set.of(
+                      "http",
                       "cluster.driver",
                       "cluster.files",
                       "s3",
@@ -239,6 +244,7 @@ class LayersTest {
               entry(
                   "cli.cluster",
                   Set.of(
+                      "http",
                       "service",
                       "cluster.backup",
                       "cluster.files",
@@ -288,6 +294,7 @@ class LayersTest {
               entry(
                   "server",
                   Set.of(
+                      "http",
                       "cluster.backup",
                       "alerts",
                       "audit",

@@ -1,12 +1,12 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.http.Role;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.http.Role;
 import io.lumeo.s3.AccessKeyView;
 import io.lumeo.s3.AccessKeys;
 import io.lumeo.storage.Records;

@@ -1,11 +1,11 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.http.Caller;
 import io.lumeo.agent.PendingChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Caller;
 import io.lumeo.rest.AuditEvent;
 import io.lumeo.rest.Auditor;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.rest.Call;
+import io.lumeo.http.Call;
 import io.lumeo.storage.Progress;
 
 /// Reports progress to the caller, and passes on its cancellation.

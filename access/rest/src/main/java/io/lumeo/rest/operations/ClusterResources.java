@@ -2,18 +2,18 @@ package io.lumeo.rest.operations;
 
 import static io.lumeo.rest.operations.SystemResources.SYSTEM;
 
-import io.lumeo.http.Role;
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterView;
 import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.ScrubView;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.rest.Answer;
-import io.lumeo.rest.Call;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.Role;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.rest.Route;
-import io.lumeo.rest.Shape;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.List;

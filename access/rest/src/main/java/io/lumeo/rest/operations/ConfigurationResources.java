@@ -1,6 +1,5 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.http.Role;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
@@ -10,12 +9,13 @@ import io.lumeo.configuration.Mistake;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.SourceText;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.Role;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.rest.Answer;
-import io.lumeo.rest.Call;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.rest.Route;
-import io.lumeo.rest.Shape;
 import io.lumeo.rest.Workers;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;

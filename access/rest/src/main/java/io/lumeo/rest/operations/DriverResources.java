@@ -1,16 +1,16 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.http.Caller;
-import io.lumeo.http.Role;
 import io.lumeo.agent.Author;
 import io.lumeo.agent.ChangeRequest;
 import io.lumeo.agent.Installation;
-import io.lumeo.rest.Answer;
-import io.lumeo.rest.Call;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Role;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.rest.Route;
-import io.lumeo.rest.Shape;
 import io.lumeo.service.client.DriverBodies.Details;
 import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
 import io.lumeo.service.client.DriverBodies.UnmodifiedExtents;

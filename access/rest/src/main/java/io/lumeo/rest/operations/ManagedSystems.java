@@ -1,6 +1,5 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.http.Caller;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.Author;
 import io.lumeo.agent.EmbeddedAgent;
@@ -8,8 +7,9 @@ import io.lumeo.agent.watch.Watch;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
-import io.lumeo.rest.Call;
-import io.lumeo.rest.Route;
+import io.lumeo.http.Call;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Route;
 import io.lumeo.storage.Inventory;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -86,7 +86,7 @@ public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationFold
   /// The caller, as the audit record names it.
   static String actor(Caller caller) {
     return switch (caller.via()) {
-      case OWNER, NOBODY -> caller.name();
+      case OWNER, CERTIFICATE, ADDRESS, NOBODY -> caller.name();
       case TOKEN -> "token:" + caller.name();
       case SESSION -> "user:" + caller.name();
     };

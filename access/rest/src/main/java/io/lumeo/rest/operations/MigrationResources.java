@@ -1,6 +1,5 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.http.Role;
 import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PollResult;
@@ -16,11 +15,12 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.SourceText;
-import io.lumeo.rest.Answer;
-import io.lumeo.rest.Call;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.Role;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.rest.Route;
-import io.lumeo.rest.Shape;
 import io.lumeo.rest.operations.ConfigurationResources.Edited;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;

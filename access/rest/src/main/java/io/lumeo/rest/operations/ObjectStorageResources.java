@@ -2,19 +2,19 @@ package io.lumeo.rest.operations;
 
 import static io.lumeo.rest.operations.SystemResources.SYSTEM;
 
-import io.lumeo.http.Role;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.Precondition;
-import io.lumeo.rest.Answer;
-import io.lumeo.rest.Call;
-import io.lumeo.rest.HttpProblem;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.HttpProblem;
+import io.lumeo.http.Role;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.rest.Route;
-import io.lumeo.rest.Shape;
 import io.lumeo.s3.AccessKeyView;
 import io.lumeo.s3.AccessKeys;
 import io.lumeo.s3.Buckets;

@@ -1,16 +1,16 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import io.lumeo.pools.AllocationView;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.StatusView;
-import io.lumeo.rest.Answer;
-import io.lumeo.rest.Call;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.rest.Route;
-import io.lumeo.rest.Shape;
 import io.lumeo.service.client.DriverBodies;
 import java.io.IOException;
 import java.util.Comparator;

@@ -13,7 +13,7 @@ import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.HostSettings;
-import io.lumeo.rest.Call;
+import io.lumeo.http.Call;
 import io.lumeo.service.client.DriverBodies;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;

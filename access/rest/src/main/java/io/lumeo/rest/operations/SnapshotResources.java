@@ -2,8 +2,6 @@ package io.lumeo.rest.operations;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.http.Caller;
-import io.lumeo.http.Role;
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.RunContext;
@@ -12,12 +10,14 @@ import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.agent.runs.VerificationRun;
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Role;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.rest.Answer;
-import io.lumeo.rest.Call;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.rest.Route;
-import io.lumeo.rest.Shape;
 import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;

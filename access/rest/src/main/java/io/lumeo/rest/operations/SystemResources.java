@@ -1,12 +1,12 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.rest.Answer;
-import io.lumeo.rest.Call;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.rest.Route;
-import io.lumeo.rest.Shape;
 import io.lumeo.service.client.DriverBodies.UsageRequest;
 import io.lumeo.service.client.DriverBodies.UsageView;
 import io.lumeo.storage.ChangedExtent;

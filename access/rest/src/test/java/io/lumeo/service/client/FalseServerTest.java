@@ -103,8 +103,8 @@ class FalseServerTest {
         .hasMessageContaining("does not prove that it knows the token");
   }
 
-  private HttpClient.Response ask(int port) throws IOException {
-    return new HttpClient(new InetSocketAddress(LOOPBACK, port), token)
+  private ServerRequests.Response ask(int port) throws IOException {
+    return new ServerRequests(new InetSocketAddress(LOOPBACK, port), token)
         .send("GET", "/api/v1/stats/slow-requests", null, ReadTimeout.of(Duration.ofMinutes(2)));
   }
 

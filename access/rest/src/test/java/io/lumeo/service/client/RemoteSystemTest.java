@@ -3,6 +3,7 @@ package io.lumeo.service.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.http.ErrorResponse;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Change;
@@ -43,7 +44,7 @@ class RemoteSystemTest {
   private static final Duration LIMIT = Duration.ofMillis(200);
 
   private static final String PROGRESS_FOLLOWS =
-      "HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\n\r\n";
+      "HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: chunked\r\n\r\n";
 
   private static final String HEALTH =
       answer("{\"status\":\"ok\",\"version\":\"0.1.0\",\"instance\":\"6f1c\",\"mode\":\"write\"}");

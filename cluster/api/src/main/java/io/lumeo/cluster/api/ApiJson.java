@@ -1,8 +1,15 @@
 package io.lumeo.cluster.api;
 
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
+import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
+import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -12,13 +19,28 @@ import org.jspecify.annotations.Nullable;
 
 /// The JSON of this API: what [Records] makes, with the names of components in `snake_case`. The
 /// keys of maps are data, and stay as they are.
-final class ApiJson {
+public final class ApiJson {
   private static final Pattern HUMP = Pattern.compile("(?<=[a-z0-9])(?=[A-Z])");
 
   private ApiJson() {}
 
-  static @Nullable Object tree(Record item) {
-    return renamed(Records.toTree(item), item.getClass());
+  /// A handler whose response is a record.
+  @FunctionalInterface
+  interface Handler<R extends Record> {
+    R answer(Call call) throws IOException;
+  }
+
+  /// A route that responds with a record.
+  static <R extends Record> Route route(
+      String method, String path, String summary, Class<R> type, Handler<R> handler) {
+    return Route.of(method, path, summary, call -> answer(handler.answer(call)))
+        .giving(Shape.one(type));
+  }
+
+  /// A response with status 200 and the record on one line.
+  public static Answer answer(Record item) {
+    var line = Json.text(renamed(Records.toTree(item), item.getClass())) + "\n";
+    return Answer.of(200, "application/json", line.getBytes(StandardCharsets.UTF_8));
   }
 
   static String name(String component) {

@@ -4,6 +4,8 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.http.Call;
+import io.lumeo.http.Route;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +33,7 @@ public record ChunkRoutes(ClusterCalls calls) {
 
   public List<Route> routes() {
     return List.of(
-        Route.admin(
+        ApiJson.route(
                 "GET",
                 "/api/v1/chunks",
                 "The chunks of a datanode, ascending by id.",
@@ -40,15 +42,15 @@ public record ChunkRoutes(ClusterCalls calls) {
             .withQuery("node", "The datanode; required.")
             .withQuery("after", "The next_after of the page before.")
             .withQuery("limit", "How many: 1 to 1000, by default 1000."),
-        Route.admin(
+        ApiJson.route(
             "POST",
             "/api/v1/chunks/{id}/repair",
             "Proves the checksums of each replica of a chunk now. What is damaged is mended from another.",
             Repair.class,
-            request -> repair(ApiRequest.number("id", request.path("id"), 1, Long.MAX_VALUE))));
+            request -> repair(Call.parseNumber("id", request.segment("id"), 1, Long.MAX_VALUE))));
   }
 
-  private Page list(ApiRequest request) throws IOException {
+  private Page list(Call request) throws IOException {
     var node =
         request
             .query("node")

@@ -3,6 +3,9 @@ package io.lumeo.cluster.api;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.Vitals;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import io.lumeo.problem.ProblemView;
 import java.io.IOException;
 import java.util.List;
@@ -53,40 +56,40 @@ public record ClusterRoutes(ClusterCalls calls) {
 
   public List<Route> routes() {
     return List.of(
-        Route.json(
+        Route.of(
                 "GET",
                 "/api/v1/cluster/health",
                 "The health of the cluster; with status 503 if it is unavailable.",
-                Health.class,
                 _ -> health())
-            .forAnybody(),
-        Route.admin(
+            .giving(Shape.one(Health.class))
+            .open(),
+        ApiJson.route(
                 "GET",
                 "/api/v1/cluster/status",
                 "Health, space, recovery and nodes at one moment.",
                 Status.class,
                 _ -> status())
-            .forAnybody(),
-        Route.admin(
+            .open(),
+        ApiJson.route(
                 "GET",
                 "/api/v1/recovery/status",
                 "What is being healed or moved, and why it waits.",
                 Recovery.class,
                 _ -> recovery(calls.status()))
-            .forAnybody(),
-        Route.admin(
+            .open(),
+        ApiJson.route(
             "POST",
             "/api/v1/recovery/start",
             "Has the leader ask all datanodes now what they hold. Repair starts by itself.",
             Recovery.class,
             _ -> recovery(after(new AdminRequest.Scan()))),
-        Route.admin(
+        ApiJson.route(
             "POST",
             "/api/v1/rebalance/start",
             "Begins to move replicas until the datanodes are evenly full.",
             Recovery.class,
             _ -> recovery(after(new AdminRequest.Rebalance(true)))),
-        Route.admin(
+        ApiJson.route(
             "POST",
             "/api/v1/rebalance/stop",
             "Stops the rebalance; what has been moved stays moved.",
@@ -99,9 +102,9 @@ public record ClusterRoutes(ClusterCalls calls) {
     return calls.status();
   }
 
-  private Reply health() throws IOException {
+  private Answer health() throws IOException {
     var health = health(calls.status());
-    return Reply.json(health).withStatus(health.status() == Condition.UNAVAILABLE ? 503 : 200);
+    return ApiJson.answer(health).withStatus(health.status() == Condition.UNAVAILABLE ? 503 : 200);
   }
 
   private Status status() throws IOException {

@@ -5,7 +5,11 @@ import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubProgress;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Service;
+import io.lumeo.http.Call;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Route;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -42,32 +46,32 @@ public record DatanodeRoutes(
 
   public List<Route> routes() {
     return List.of(
-        Route.admin(
+        ApiJson.route(
             "POST",
             "/api/v1/disks",
             "Adds the disks that are new in its configuration file, and grows those with a larger capacity.",
             AddedDisks.class,
             _ -> newDisks.add()),
-        Route.admin(
+        ApiJson.route(
             "POST",
             "/api/v1/verify/all",
             "Begins to prove every checksum, unless that is under way.",
             ScrubProgress.class,
             request -> scrub(request, ScrubAction.START)),
-        Route.admin(
+        ApiJson.route(
             "DELETE",
             "/api/v1/verify/all",
             "Stops that.",
             ScrubProgress.class,
             request -> scrub(request, ScrubAction.STOP)),
-        Route.admin(
+        ApiJson.route(
                 "GET",
                 "/api/v1/verify/status",
                 "How far that is, or what it has found.",
                 ScrubProgress.class,
                 request -> scrub(request, ScrubAction.NONE))
-            .forAnybody(),
-        Route.admin(
+            .open(),
+        ApiJson.route(
             "POST",
             "/api/v1/wal/cleanup",
             "Empties the write-ahead logs, and gives the space of what was deleted back to the file systems.",
@@ -75,13 +79,18 @@ public record DatanodeRoutes(
             _ -> new Disks(ClusterCalls.await(loop, PATIENCE, checkpoint).disks())));
   }
 
-  private ScrubProgress scrub(ApiRequest request, ScrubAction action) throws IOException {
+  private ScrubProgress scrub(Call request, ScrubAction action) throws IOException {
+    var caller = request.caller();
+    var peer =
+        caller.via() == Caller.Via.CERTIFICATE
+            ? new Peer(Peer.Role.ADMIN, caller.name())
+            : new Peer(Peer.Role.ANONYMOUS, caller.from());
     return ClusterCalls.await(
         loop,
         PATIENCE,
         () ->
             datanode
-                .handle(request.caller(), new DatanodeRequest.Scrub(action))
+                .handle(peer, new DatanodeRequest.Scrub(action))
                 .thenApply(ScrubProgress.class::cast));
   }
 }

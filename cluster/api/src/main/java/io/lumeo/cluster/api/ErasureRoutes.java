@@ -3,6 +3,8 @@ package io.lumeo.cluster.api;
 import io.lumeo.cluster.protocol.CodingStatus;
 import io.lumeo.cluster.protocol.FileHealth;
 import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.http.Call;
+import io.lumeo.http.Route;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,25 +22,25 @@ public record ErasureRoutes(ClusterCalls calls) {
 
   public List<Route> routes() {
     return List.of(
-        Route.admin(
+        ApiJson.route(
             "GET",
             "/api/v1/erasure-coding",
             "What is erasure-coded, what that costs, and why segments wait for it.",
             CodingStatus.class,
             _ -> calls.leader(new FileRequest.GetCoding())),
-        Route.admin(
+        ApiJson.route(
             "POST",
             "/api/v1/erasure-coding/seal",
             "Seals the segments that wait to become full before they are coded.",
             CodingStatus.class,
             _ -> seal()),
-        Route.admin(
+        ApiJson.route(
             "POST",
             "/api/v1/chunks/{id}/ec-repair",
             "Proves a fragment now, and computes its damaged blocks from the other fragments.",
             FileRequest.Mended.class,
-            request -> mend(ApiRequest.number("id", request.path("id"), 1, Long.MAX_VALUE))),
-        Route.admin(
+            request -> mend(Call.parseNumber("id", request.segment("id"), 1, Long.MAX_VALUE))),
+        ApiJson.route(
                 "POST",
                 "/api/v1/recovery/erasure-code",
                 "Says which files can be rebuilt from their fragments, and which cannot.",

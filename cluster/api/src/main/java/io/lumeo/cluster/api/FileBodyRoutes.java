@@ -9,6 +9,12 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.ErrorResponse;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
+import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,7 +36,7 @@ public final class FileBodyRoutes {
 
   /// Answers a request from a store.
   interface Operation {
-    Reply answer(FileStore files, ApiRequest request) throws IOException;
+    Answer answer(FileStore files, Call request) throws IOException;
   }
 
   /// An upload, and the parts that have arrived.
@@ -42,76 +48,76 @@ public final class FileBodyRoutes {
     return routes(operation -> request -> operation.answer(files, request));
   }
 
-  static List<Route> routes(Function<Operation, Route.Handler<Reply>> by) {
+  static List<Route> routes(Function<Operation, Route.Action> by) {
     return List.of(
-        Route.json(
+        Route.of(
                 "POST",
                 "/api/v1/files",
                 "Stores the body as a file, whole or not at all.",
-                FileVersion.class,
                 by.apply(FileBodyRoutes::put))
-            .withBody(BYTES)
+            .giving(Shape.one(FileVersion.class))
+            .taking(Shape.other(BYTES))
             .withQuery("path", PATH)
             .withQuery("md5", MD5)
             .withQuery("metadata", METADATA)
             .withQuery("replace", REPLACE),
-        Route.download(
-            "GET",
-            "/api/v1/files/{id}/content",
-            "The bytes of a version, or one Range of them.",
-            BYTES,
-            by.apply(FileBodyRoutes::content)),
-        Route.json(
+        Route.of(
+                "GET",
+                "/api/v1/files/{id}/content",
+                "The bytes of a version, or one Range of them.",
+                by.apply(FileBodyRoutes::content))
+            .giving(Shape.other(BYTES)),
+        Route.of(
                 "POST",
                 "/api/v1/uploads",
                 "Begins an upload in parts.",
-                Upload.class,
-                by.apply((files, it) -> Reply.json(files.beginUpload(path(it), metadata(it)))))
+                by.apply((files, it) -> ApiJson.answer(files.beginUpload(path(it), metadata(it)))))
+            .giving(Shape.one(Upload.class))
             .withQuery("path", PATH)
             .withQuery("metadata", METADATA),
-        Route.json(
-            "GET",
-            "/api/v1/uploads/{id}",
-            "An upload, and the parts that have arrived.",
-            Progress.class,
-            by.apply((files, it) -> Reply.json(progress(files, id(it))))),
-        Route.json(
+        Route.of(
+                "GET",
+                "/api/v1/uploads/{id}",
+                "An upload, and the parts that have arrived.",
+                by.apply((files, it) -> ApiJson.answer(progress(files, id(it)))))
+            .giving(Shape.one(Progress.class)),
+        Route.of(
                 "PUT",
                 "/api/v1/uploads/{id}/parts/{number}",
                 "Stores the body as a part, from 1 to 10000.",
-                Upload.Part.class,
                 by.apply(FileBodyRoutes::putPart))
-            .withBody(BYTES)
+            .giving(Shape.one(Upload.Part.class))
+            .taking(Shape.other(BYTES))
             .withQuery("md5", MD5),
-        Route.json(
+        Route.of(
                 "POST",
                 "/api/v1/uploads/{id}/complete",
                 "Makes the parts a file.",
-                FileVersion.class,
                 by.apply(FileBodyRoutes::complete))
+            .giving(Shape.one(FileVersion.class))
             .withQuery("parts", "How many: those from 1 to this must have arrived. Required.")
             .withQuery("replace", REPLACE),
-        Route.json(
-            "DELETE",
-            "/api/v1/uploads/{id}",
-            "Drops an upload and its parts.",
-            Progress.class,
-            by.apply(FileBodyRoutes::abort)));
+        Route.of(
+                "DELETE",
+                "/api/v1/uploads/{id}",
+                "Drops an upload and its parts.",
+                by.apply(FileBodyRoutes::abort))
+            .giving(Shape.one(Progress.class)));
   }
 
-  static long id(ApiRequest request) throws ClusterException {
-    return ApiRequest.number("id", request.path("id"), 1, Long.MAX_VALUE);
+  static long id(Call request) throws IOException {
+    return Call.parseNumber("id", request.segment("id"), 1, Long.MAX_VALUE);
   }
 
-  private static Reply put(FileStore files, ApiRequest request) throws IOException {
-    var length = request.header("content-length").orElse("0");
-    long expectedBytes = ApiRequest.number("Content-Length", length, 0, Long.MAX_VALUE);
-    return Reply.json(
+  private static Answer put(FileStore files, Call request) throws IOException {
+    var length = request.headers().find("content-length").orElse("0");
+    long expectedBytes = Call.parseNumber("Content-Length", length, 0, Long.MAX_VALUE);
+    return ApiJson.answer(
         files.put(
             path(request), body(request), expectedBytes, metadata(request), precondition(request)));
   }
 
-  private static Reply content(FileStore files, ApiRequest request) throws IOException {
+  private static Answer content(FileStore files, Call request) throws IOException {
     long id = id(request);
     var file =
         files
@@ -119,7 +125,7 @@ public final class FileBodyRoutes {
             .filter(it -> !it.deleteMarker())
             .orElseThrow(() -> FileVersion.notFound(id));
     long size = file.sizeBytes();
-    var range = RANGE.matcher(request.header("range").orElse(""));
+    var range = RANGE.matcher(request.headers().find("range").orElse(""));
     if (!range.matches() || (range.group(1).isEmpty() && range.group(2).isEmpty())) {
       return bytes(files, file, 0, size); // HTTP lets a server ignore other forms
     }
@@ -132,16 +138,19 @@ public final class FileBodyRoutes {
       end = range.group(2).isEmpty() ? size : Math.min(size, Long.parseLong(range.group(2)) + 1);
     }
     if (first >= end) {
-      return Problem.reply(416, "the file has %d bytes; ask for a range inside it".formatted(size))
-          .withHeader("Content-Range", "bytes */" + size);
+      var error =
+          ErrorResponse.of(
+              ProblemCode.OUT_OF_RANGE,
+              "the file has %d bytes; ask for a range inside it".formatted(size));
+      return Answer.of(error.withStatus(416)).with("Content-Range", "bytes */" + size);
     }
     return bytes(files, file, first, end - first)
         .withStatus(206)
-        .withHeader("Content-Range", "bytes %d-%d/%d".formatted(first, end - 1, size));
+        .with("Content-Range", "bytes %d-%d/%d".formatted(first, end - 1, size));
   }
 
-  private static Reply bytes(FileStore files, FileVersion file, long offset, long lengthBytes) {
-    return Reply.stream(
+  private static Answer bytes(FileStore files, FileVersion file, long offset, long lengthBytes) {
+    return Answer.flowing(
             BYTES,
             lengthBytes,
             out -> {
@@ -149,53 +158,54 @@ public final class FileBodyRoutes {
                 in.transferTo(out);
               }
             })
-        .withHeader("ETag", '"' + file.etag() + '"')
-        .withHeader("Accept-Ranges", "bytes");
+        .with("ETag", '"' + file.etag() + '"')
+        .with("Accept-Ranges", "bytes");
   }
 
-  private static Reply putPart(FileStore files, ApiRequest request) throws IOException {
-    int number = (int) ApiRequest.number("number", request.path("number"), 1, Upload.MAX_PARTS);
-    return Reply.json(files.putPart(id(request), number, body(request), () -> ""));
+  private static Answer putPart(FileStore files, Call request) throws IOException {
+    int number = (int) Call.parseNumber("number", request.segment("number"), 1, Upload.MAX_PARTS);
+    return ApiJson.answer(files.putPart(id(request), number, body(request), () -> ""));
   }
 
-  private static Reply complete(FileStore files, ApiRequest request) throws IOException {
-    long count = ApiRequest.number("parts", request.query("parts").orElse(""), 1, Upload.MAX_PARTS);
+  private static Answer complete(FileStore files, Call request) throws IOException {
+    long count = Call.parseNumber("parts", request.query("parts").orElse(""), 1, Upload.MAX_PARTS);
     var parts = files.parts(id(request)).stream().filter(part -> part.number() <= count).toList();
     if (parts.size() < count) {
       throw new ClusterException(
           Code.INVALID,
           "only %d of the %d parts have arrived; send the others".formatted(parts.size(), count));
     }
-    return Reply.json(files.completeUpload(id(request), parts, Map.of(), precondition(request)));
+    return ApiJson.answer(
+        files.completeUpload(id(request), parts, Map.of(), precondition(request)));
   }
 
-  private static Reply abort(FileStore files, ApiRequest request) throws IOException {
+  private static Answer abort(FileStore files, Call request) throws IOException {
     var progress = progress(files, id(request));
     files.abortUpload(id(request));
-    return Reply.json(progress);
+    return ApiJson.answer(progress);
   }
 
   private static Progress progress(FileStore files, long id) throws IOException {
     return new Progress(files.upload(id).orElseThrow(() -> Upload.notFound(id)), files.parts(id));
   }
 
-  private static String path(ApiRequest request) throws ClusterException {
+  private static String path(Call request) throws ClusterException {
     return request
         .query("path")
         .orElseThrow(
             () -> new ClusterException(Code.INVALID, "the file needs a name; give ?path="));
   }
 
-  private static InputStream body(ApiRequest request) {
-    var body = request.body();
+  private static InputStream body(Call request) throws IOException {
+    var body = request.body().stream();
     return request.query("md5").map(md5 -> Etags.expecting(md5, body)).orElse(body);
   }
 
-  private static Precondition precondition(ApiRequest request) throws ClusterException {
+  private static Precondition precondition(Call request) throws IOException {
     return request.number("replace", 0, 1, 0) == 1 ? Precondition.NONE : new Precondition.Absent();
   }
 
-  private static Map<String, String> metadata(ApiRequest request) throws IOException {
+  private static Map<String, String> metadata(Call request) throws IOException {
     var tree = Json.read(request.query("metadata").orElse("{}").getBytes(UTF_8));
     if (!(tree instanceof Map<?, ?> fields
         && fields.values().stream().allMatch(String.class::isInstance))) {

@@ -10,8 +10,11 @@ import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.FileTotals;
 import io.lumeo.cluster.protocol.FileVersion;
-import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Call;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Route;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Records;
 import java.io.IOException;
@@ -62,7 +65,8 @@ public final class FileRoutes {
   public List<Route> routes() {
     var routes = new ArrayList<>(FileBodyRoutes.routes(_ -> this::redirect));
     routes.add(
-        Route.admin("GET", "/api/v1/files", "A page of files, by path.", Listing.class, this::list)
+        ApiJson.route(
+                "GET", "/api/v1/files", "A page of files, by path.", Listing.class, this::list)
             .withQuery("prefix", "How their paths begin.")
             .withQuery("delimiter", "What ends a folder, as /; without it folders are entered.")
             .withQuery("scope", "current, versions or trash.")
@@ -70,14 +74,14 @@ public final class FileRoutes {
             .withQuery("after_version", "The next_after_version of the page before.")
             .withQuery("limit", "1 to 1000."));
     routes.add(
-        Route.admin(
+        ApiJson.route(
             "GET",
             "/api/v1/files/{id}",
             "A version of a file, and whether it can be read.",
             Description.class,
             this::describe));
     routes.add(
-        Route.admin(
+        ApiJson.route(
                 "DELETE",
                 "/api/v1/files/{id}",
                 "Deletes a file as its folder's rule says, if this is its latest version.",
@@ -85,21 +89,21 @@ public final class FileRoutes {
                 this::delete)
             .withQuery("purge", "1 removes this version for good, whichever it is."));
     routes.add(
-        Route.admin(
+        ApiJson.route(
             "POST",
             "/api/v1/files/{id}/restore",
             "Brings the file of this version back from the trash.",
             FileVersion.class,
             this::restore));
     routes.add(
-        Route.admin(
+        ApiJson.route(
             "GET",
             "/api/v1/stats/files",
             "The files in figures.",
             FileTotals.class,
             _ -> calls.leader(new FileRequest.GetTotals())));
     routes.add(
-        Route.admin(
+        ApiJson.route(
             "POST",
             "/api/v1/gc/run",
             "Collects garbage now. Gateways go on to compact the sparse segments.",
@@ -108,7 +112,7 @@ public final class FileRoutes {
     return routes;
   }
 
-  private Listing list(ApiRequest request) throws IOException {
+  private Listing list(Call request) throws IOException {
     var word = request.query("scope").orElse("current");
     var scope =
         Stream.of(FileQuery.Scope.values())
@@ -132,7 +136,7 @@ public final class FileRoutes {
             page.files(), page.folders(), next.after(), next.afterVersion(), page.stale());
   }
 
-  private Description describe(ApiRequest request) throws IOException {
+  private Description describe(Call request) throws IOException {
     long id = FileBodyRoutes.id(request);
     var found = calls.leaderElseSelf(stale -> new FileRequest.GetVersion(id, stale));
     var file = found.version();
@@ -157,7 +161,7 @@ public final class FileRoutes {
         found.stale());
   }
 
-  private FileVersion version(ApiRequest request) throws IOException {
+  private FileVersion version(Call request) throws IOException {
     return version(FileBodyRoutes.id(request));
   }
 
@@ -169,7 +173,7 @@ public final class FileRoutes {
     return found;
   }
 
-  private FileVersion delete(ApiRequest request) throws IOException {
+  private FileVersion delete(Call request) throws IOException {
     var file = version(request);
     if (request.number("purge", 0, 1, 0) == 1) {
       calls.change(new FileChange.Purge(file.id()));
@@ -184,7 +188,7 @@ public final class FileRoutes {
     return file;
   }
 
-  private FileVersion restore(ApiRequest request) throws IOException {
+  private FileVersion restore(Call request) throws IOException {
     return version(calls.change(new FileChange.Restore(version(request).path())));
   }
 
@@ -196,7 +200,7 @@ public final class FileRoutes {
   }
 
   /// 307 keeps the method and the body.
-  private Reply redirect(ApiRequest request) throws IOException {
+  private Answer redirect(Call request) throws IOException {
     var gateways = calls.status().gateways().stream().filter(ClusterStatus.Gateway::up).toList();
     if (gateways.isEmpty()) {
       throw new ClusterException(
@@ -205,9 +209,9 @@ public final class FileRoutes {
           RemedyAction.UPLOAD_FILE.of().withInstruction("start one, or use '{command}'"));
     }
     var gateway = gateways.get(ThreadLocalRandom.current().nextInt(gateways.size()));
-    var scheme = request.caller().role() == Peer.Role.ANONYMOUS ? "http://" : "https://";
-    return Reply.text("text/plain", "")
+    var scheme = request.caller().via() == Caller.Via.CERTIFICATE ? "https://" : "http://";
+    return Answer.nothing()
         .withStatus(307)
-        .withHeader("Location", scheme + gateway.address() + request.target());
+        .with("Location", scheme + gateway.address() + request.target());
   }
 }

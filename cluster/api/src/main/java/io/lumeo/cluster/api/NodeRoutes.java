@@ -6,6 +6,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.http.Route;
 import java.io.IOException;
 import java.util.List;
 
@@ -32,57 +33,57 @@ public record NodeRoutes(ClusterCalls calls) {
 
   public List<Route> routes() {
     return List.of(
-        Route.admin(
+        ApiJson.route(
                 "GET",
                 "/api/v1/nodes",
                 "All masters, datanodes and gateways.",
                 Nodes.class,
                 _ -> nodes())
-            .forAnybody(),
-        Route.admin(
+            .open(),
+        ApiJson.route(
                 "GET",
                 NODE + "/status",
                 "One node.",
                 NodeBody.class,
-                request -> NodeBody.named(calls.status(), request.path("id")))
-            .forAnybody(),
-        Route.admin(
+                request -> NodeBody.named(calls.status(), request.segment("id")))
+            .open(),
+        ApiJson.route(
             "POST",
             NODE + "/maintenance",
             "Lets a datanode be stopped for a while, once it is safe_to_stop.",
             NodeBody.class,
-            request -> setMode(request.path("id"), NodeMode.MAINTENANCE)),
-        Route.admin(
+            request -> setMode(request.segment("id"), NodeMode.MAINTENANCE)),
+        ApiJson.route(
             "DELETE",
             NODE + "/maintenance",
             "Ends the maintenance.",
             NodeBody.class,
-            request -> endMode(request.path("id"), NodeMode.MAINTENANCE)),
-        Route.admin(
+            request -> endMode(request.segment("id"), NodeMode.MAINTENANCE)),
+        ApiJson.route(
             "POST",
             NODE + "/decommission",
             "Begins to move all replicas of a datanode to others.",
             NodeBody.class,
-            request -> setMode(request.path("id"), NodeMode.DECOMMISSIONING)),
-        Route.admin(
+            request -> setMode(request.segment("id"), NodeMode.DECOMMISSIONING)),
+        ApiJson.route(
             "DELETE",
             NODE + "/decommission",
             "Stops the decommission; what has been moved stays moved.",
             NodeBody.class,
-            request -> endMode(request.path("id"), NodeMode.DECOMMISSIONING)),
-        Route.admin(
+            request -> endMode(request.segment("id"), NodeMode.DECOMMISSIONING)),
+        ApiJson.route(
                 "GET",
                 NODE + "/decommission-status",
                 "What is left on a datanode, and why it waits.",
                 Decommission.class,
-                request -> decommission(request.path("id")))
-            .forAnybody(),
-        Route.admin(
+                request -> decommission(request.segment("id")))
+            .open(),
+        ApiJson.route(
             "DELETE",
             NODE,
             "Removes a node. Refused for a datanode that runs or has the only copy of anything, and for a master while another is away.",
             NodeBody.class,
-            request -> remove(request.path("id"))));
+            request -> remove(request.segment("id"))));
   }
 
   private Nodes nodes() throws IOException {

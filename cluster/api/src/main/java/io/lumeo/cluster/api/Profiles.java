@@ -1,6 +1,9 @@
 package io.lumeo.cluster.api;
 
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -27,23 +30,23 @@ final class Profiles {
 
   static List<Route> routes() {
     return List.of(
-        Route.download(
+        Route.of(
                 "GET",
                 "/debug/pprof/profile",
                 "Where this process spends processor time in Java code, for pprof.",
-                MEDIA_TYPE,
                 request ->
                     processor(Duration.ofSeconds(request.number("seconds", 1, MAX_SECONDS, 30))))
+            .giving(Shape.other(MEDIA_TYPE))
             .withQuery("seconds", "How long to sample: 1 to 300, by default 30."),
-        Route.download(
-            "GET",
-            "/debug/pprof/heap",
-            "The live objects of this process by class, for pprof. It pauses for one full garbage collection.",
-            MEDIA_TYPE,
-            _ -> heap()));
+        Route.of(
+                "GET",
+                "/debug/pprof/heap",
+                "The live objects of this process by class, for pprof. It pauses for one full garbage collection.",
+                _ -> heap())
+            .giving(Shape.other(MEDIA_TYPE)));
   }
 
-  private static Reply processor(Duration duration) throws IOException {
+  private static Answer processor(Duration duration) throws IOException {
     var profile = new Pprof("samples", "count", "cpu", "nanoseconds");
     record(
         SAMPLE,
@@ -56,11 +59,11 @@ final class Profiles {
                 stack.getFrames().stream().map(Profiles::frame).toList(), 1, PERIOD.toNanos());
           }
         });
-    return Reply.bytes(MEDIA_TYPE, profile.gzipped(duration));
+    return Answer.of(200, MEDIA_TYPE, profile.gzipped(duration));
   }
 
   /// The recorder leaves out classes with less than half a percent of the heap.
-  private static Reply heap() throws IOException {
+  private static Answer heap() throws IOException {
     var profile = new Pprof("inuse_objects", "count", "inuse_space", "bytes");
     record(
         CENSUS,
@@ -71,7 +74,7 @@ final class Profiles {
                 List.of(new Pprof.Frame(event.getClass("objectClass").getName(), 0)),
                 event.getLong("count"),
                 event.getLong("totalSize")));
-    return Reply.bytes(MEDIA_TYPE, profile.gzipped(Duration.ZERO));
+    return Answer.of(200, MEDIA_TYPE, profile.gzipped(Duration.ZERO));
   }
 
   private static Pprof.Frame frame(RecordedFrame frame) {

@@ -3,6 +3,7 @@ package io.lumeo.cluster.api;
 import io.lumeo.cluster.network.Consensus;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.http.Route;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -32,14 +33,14 @@ public record RaftRoutes(EventLoop loop, Consensus.Log log) {
 
   public List<Route> routes() {
     return List.of(
-        Route.admin(
+        ApiJson.route(
                 "GET",
                 "/api/v1/raft/status",
                 "The masters as this one sees them.",
                 Status.class,
                 _ -> status())
-            .forAnybody(),
-        Route.admin(
+            .open(),
+        ApiJson.route(
             "POST",
             "/api/v1/raft/compact",
             "Has this master take a snapshot now, and drop the segments of its log that it covers.",

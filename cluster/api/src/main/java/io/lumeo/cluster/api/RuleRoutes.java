@@ -6,6 +6,8 @@ import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.RuleEdit;
+import io.lumeo.http.Call;
+import io.lumeo.http.Route;
 import io.lumeo.storage.Units;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,13 +47,13 @@ public record RuleRoutes(ClusterCalls calls) {
 
   public List<Route> routes() {
     return List.of(
-        Route.admin(
+        ApiJson.route(
             "GET",
             PATH,
             "The rules of folders. For a file, that with the longest prefix holds.",
             Rules.class,
             _ -> new Rules(rules().stream().map(Rule::of).toList())),
-        Route.admin(
+        ApiJson.route(
                 "PUT",
                 PATH,
                 "Sets the rule of a folder. What is not given stays as it has held there.",
@@ -65,7 +67,7 @@ public record RuleRoutes(ClusterCalls calls) {
             .withQuery("coding_after", "How long a full segment stays replicated.")
             .withQuery("coding_min_bytes", "Smaller files stay replicated.")
             .withQuery("confirm", CONFIRM),
-        Route.admin(
+        ApiJson.route(
                 "DELETE",
                 PATH,
                 "Removes the rule of a folder, and answers with the one that holds there now.",
@@ -75,7 +77,7 @@ public record RuleRoutes(ClusterCalls calls) {
             .withQuery("confirm", CONFIRM));
   }
 
-  private Rule set(ApiRequest request) throws IOException {
+  private Rule set(Call request) throws IOException {
     var prefix = prefix(request);
     long replicas = request.number("replicas", 1, 3, -1);
     long minBytes = request.number("coding_min_bytes", 0, Long.MAX_VALUE, -1);
@@ -95,7 +97,7 @@ public record RuleRoutes(ClusterCalls calls) {
     return Rule.of(rule);
   }
 
-  private Rule remove(ApiRequest request) throws IOException {
+  private Rule remove(Call request) throws IOException {
     var prefix = prefix(request);
     var rules = rules();
     var rule = FolderRule.inherited(prefix, rules);
@@ -108,8 +110,8 @@ public record RuleRoutes(ClusterCalls calls) {
     return calls.leader(new FileRequest.ListRules()).rules();
   }
 
-  private static void requireConsent(ApiRequest request, FolderRule old, FolderRule rule)
-      throws ClusterException {
+  private static void requireConsent(Call request, FolderRule old, FolderRule rule)
+      throws IOException {
     if (request.number("confirm", 0, 1, 0) == 0 && rule.keepsLessThan(old)) {
       throw new ClusterException(
           Code.REFUSED,
@@ -117,7 +119,7 @@ public record RuleRoutes(ClusterCalls calls) {
     }
   }
 
-  private static String prefix(ApiRequest request) throws ClusterException {
+  private static String prefix(Call request) throws ClusterException {
     return request
         .query("prefix")
         .map(it -> it.replaceFirst("^/+", ""))
@@ -125,7 +127,7 @@ public record RuleRoutes(ClusterCalls calls) {
             new ClusterException(Code.INVALID, "name the folder in 'prefix', empty for all files"));
   }
 
-  private static @Nullable Duration time(ApiRequest request, String name) throws ClusterException {
+  private static @Nullable Duration time(Call request, String name) throws ClusterException {
     var text = request.query(name).orElse(null);
     if (text == null) {
       return null;

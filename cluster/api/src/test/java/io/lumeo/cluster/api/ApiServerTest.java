@@ -2,20 +2,26 @@ package io.lumeo.cluster.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.lumeo.cluster.network.HttpConnection;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.RequestLog;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Caller;
+import io.lumeo.http.ErrorResponse;
+import io.lumeo.http.HttpLimits;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,43 +40,43 @@ class ApiServerTest {
 
   private static final List<Route> ROUTES =
       List.of(
-          Route.admin(
+          ApiJson.route(
                   "PUT",
-                  "/files/{name...}",
+                  "/files/{name}",
                   "Echoes.",
                   Echo.class,
                   request ->
                       new Echo(
-                          request.path("name"),
-                          Map.of("theBody", new String(request.body().readAllBytes(), UTF_8))))
+                          request.segment("name"),
+                          Map.of(
+                              "theBody",
+                              new String(request.body().stream().readAllBytes(), UTF_8))))
               .withQuery("mode", "Unused."),
-          Route.download(
-              "GET",
-              "/bytes/{count}",
-              "Fails after so many.",
-              "text/plain",
-              request ->
-                  Reply.stream(
-                      "text/plain",
-                      Reply.UNKNOWN_LENGTH,
-                      out -> {
-                        for (long i = 0; i < Long.parseLong(request.path("count")); i++) {
-                          out.write(new byte[1024]);
-                        }
-                        throw new ClusterException(ClusterException.Code.NOT_FOUND, "it is gone");
-                      })),
-          Route.download(
+          Route.of(
+                  "GET",
+                  "/bytes/{count}",
+                  "Fails after so many.",
+                  request ->
+                      Answer.flowing(
+                          "text/plain",
+                          out -> {
+                            for (long i = 0; i < Long.parseLong(request.segment("count")); i++) {
+                              out.write(new byte[1024]);
+                            }
+                            throw new ClusterException(
+                                ClusterException.Code.NOT_FOUND, "it is gone");
+                          }))
+              .giving(Shape.other("text/plain")),
+          Route.of(
                   "GET",
                   "/bytes/open",
                   "For all.",
-                  "text/plain",
-                  _ -> Reply.stream("text/plain", Reply.UNKNOWN_LENGTH, out -> out.write('x')))
-              .forAnybody());
+                  _ -> Answer.flowing("text/plain", out -> out.write('x')))
+              .giving(Shape.other("text/plain"))
+              .open());
 
   private final List<RequestLog.Entry> logged = new ArrayList<>();
-  private final ApiServer server =
-      new ApiServer(NODE, ROUTES, List.of(TRUSTED.id()), logged::add, Timeouts.HANG);
-  private final ByteArrayOutputStream sent = new ByteArrayOutputStream();
+  private final ApiServer server = new ApiServer(NODE, ROUTES, List.of(TRUSTED.id()), logged::add);
 
   @Test
   void onlyAnAdministratorOrATrustedAddressGetsInAndNoBrowserPageRidesOnThem() throws IOException {
@@ -78,7 +84,8 @@ class ApiServerTest {
     assertThat(ask(ADMIN, put.formatted("lumeo", ""))).startsWith("HTTP/1.1 200");
     assertThat(ask(TRUSTED, put.formatted("localhost:9000", ""))).startsWith("HTTP/1.1 200");
     assertThat(ask(STRANGER, "GET /bytes/open HTTP/1.1\r\n\r\n"))
-        .endsWith("\r\n\r\n1\r\nx\r\n0\r\n\r\n");
+        .startsWith("HTTP/1.1 200")
+        .endsWith("\r\n\r\nx");
 
     assertThat(
             List.of(
@@ -114,7 +121,7 @@ class ApiServerTest {
   @Test
   void aBodyArrivesWholeInEitherFormAndOnlyWhenItIsWanted() throws IOException {
     var echo = "{\"file_name\":\"a+b/中/\",\"user_data\":{\"theBody\":\"hello\"}}\n";
-    var put = "PUT /files/a+b/%E4%B8%AD/?mode=1 HTTP/1.1\r\n";
+    var put = "PUT /files/a+b%2F%E4%B8%AD%2F?mode=1 HTTP/1.1\r\n";
     var waiting = put + "Expect: 100-continue\r\nContent-Length: 5\r\n\r\nhello, and more";
 
     assertThat(ask(ADMIN, waiting))
@@ -122,9 +129,7 @@ class ApiServerTest {
         .endsWith(echo);
     assertThat(ask(STRANGER, waiting)).startsWith("HTTP/1.1 403");
     assertThat(
-            ask(
-                ADMIN,
-                put + "Transfer-Encoding: chunked\r\n\r\n2;x\r\nhe\r\n3\r\nllo\r\n0\r\n\r\n"))
+            ask(ADMIN, put + "Transfer-Encoding: chunked\r\n\r\n2\r\nhe\r\n3\r\nllo\r\n0\r\n\r\n"))
         .endsWith(echo);
   }
 
@@ -147,27 +152,31 @@ class ApiServerTest {
       assertThat(ask(ADMIN, request)).as(request).startsWith("HTTP/1.1 400");
     }
     assertThat(ask(ADMIN, "GET /files/a HTTP/1.1\r\n\r\n")).contains(" 405 ", "Allow: PUT");
-    assertThat(ask(ADMIN, "GET /file HTTP/1.1\r\n\r\n")).contains(" 404 ", Problem.MEDIA_TYPE);
+    assertThat(ask(ADMIN, "GET /file HTTP/1.1\r\n\r\n"))
+        .contains(" 404 ", ErrorResponse.MEDIA_TYPE);
   }
 
   @Test
   void aDownloadThatFailsNeverLooksWhole() throws IOException {
     assertThat(ask(ADMIN, "GET /bytes/0 HTTP/1.1\r\n\r\n")).contains(" 404 ", "it is gone");
 
-    assertThatIOException().isThrownBy(() -> ask(ADMIN, "GET /bytes/1 HTTP/1.1\r\n\r\n"));
-    assertThat(sent.toString(UTF_8)).startsWith("HTTP/1.1 200").doesNotEndWith("0\r\n\r\n");
+    assertThat(ask(ADMIN, "GET /bytes/64 HTTP/1.1\r\n\r\n"))
+        .startsWith("HTTP/1.1 200")
+        .doesNotEndWith("0\r\n\r\n");
   }
 
   @Test
   void aClientThatReadsNothingLosesItsConnection() throws IOException {
-    var impatient = new ApiServer(NODE, ROUTES, List.of(), _ -> {}, Duration.ofMillis(100));
+    var impatient =
+        new ApiServer(
+            NODE, ROUTES, List.of(), _ -> {}, new HttpLimits(9, 9, 9, Duration.ofMillis(100)));
     var request = new ByteArrayInputStream("GET /bytes/999999999 HTTP/1.1\r\n\r\n".getBytes(UTF_8));
     try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var _ = new Socket(listener.getInetAddress(), listener.getLocalPort());
         var socket = listener.accept()) {
       var connection = new HttpConnection(ADMIN, socket, request, socket.getOutputStream());
 
-      assertThatIOException().isThrownBy(() -> impatient.serve(connection));
+      impatient.serve(connection);
       assertThat(socket.isClosed()).isTrue();
     }
   }
@@ -179,9 +188,9 @@ class ApiServerTest {
     var busy = new AtomicReference<>(server);
     var underWay = new AtomicInteger();
     var beyond = new ArrayList<String>();
-    Route.Handler<Reply> nested =
+    Route.Action nested =
         request -> {
-          if (request.caller().equals(STRANGER)) {
+          if (request.caller().via() == Caller.Via.NOBODY) {
             if (underWay.incrementAndGet() < ApiServer.MAX_OPEN_REQUESTS) {
               ask(busy.get(), STRANGER, get);
             } else if (beyond.isEmpty()) {
@@ -189,9 +198,10 @@ class ApiServerTest {
               beyond.add(ask(busy.get(), ADMIN, get));
             }
           }
-          return Reply.text("text/plain", "");
+          return Answer.of(200, "text/plain", "".getBytes(StandardCharsets.UTF_8));
         };
-    var route = Route.download("GET", "/busy", "Asks again.", "text/plain", nested).forAnybody();
+    var route =
+        Route.of("GET", "/busy", "Asks again.", nested).giving(Shape.other("text/plain")).open();
     busy.set(new ApiServer(NODE, List.of(route), List.of(), _ -> {}));
 
     ask(busy.get(), STRANGER, get);
@@ -202,6 +212,34 @@ class ApiServerTest {
   }
 
   @Test
+  void http10AndUnencodedUtf8AreAccepted() throws IOException {
+    assertThat(ask(ADMIN, "PUT /files/中?mode={文} HTTP/1.0\r\n\r\n"))
+        .contains(" 200 ", "\"中\"", "Content-Length: ", "Connection: close");
+    assertThat(logged.getFirst().details().get("query")).isEqualTo(Map.of("mode", "{文}"));
+  }
+
+  @Test
+  void aClientThatNeverFinishesItsHeadLosesItsConnection() throws IOException {
+    var limits = new HttpLimits(9, 9, 9, Duration.ofMillis(100));
+    try (var impatient = new ApiServer(NODE, ROUTES, List.of(), _ -> {}, limits);
+        var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        var client = new Socket(listener.getInetAddress(), listener.getLocalPort());
+        var socket = listener.accept()) {
+      client.getOutputStream().write("GET /bytes/open HTTP/1.1\r\nHo".getBytes(UTF_8));
+      impatient.serve(
+          new HttpConnection(
+              STRANGER, socket, socket.getInputStream(), OutputStream.nullOutputStream()));
+      assertThat(socket.isClosed()).isTrue();
+    }
+  }
+
+  @Test
+  void theDescriptionHasTheFieldNamesOfTheResponses() throws IOException {
+    assertThat(ask(STRANGER, "GET /api/v1/openapi.json HTTP/1.1\r\n\r\n"))
+        .contains("\"file_name\"", "\"ErrorResponse\"", "mutualTLS");
+  }
+
+  @Test
   void aRouteCannotHideAnother() {
     var twice = List.of(ROUTES.getFirst(), ROUTES.getFirst());
 
@@ -209,32 +247,15 @@ class ApiServerTest {
         .isThrownBy(() -> new ApiServer(NODE, twice, List.of(), _ -> {}));
   }
 
-  @Test
-  void theLastHundredSlowRequestsAreKept() {
-    var slow = new SlowRequests();
-    for (int i = 0; i <= 100; i++) {
-      slow.note(
-          SlowRequests::newId,
-          "GET",
-          "/" + i,
-          System.nanoTime() - SlowRequests.THRESHOLD.toNanos());
-    }
-    slow.note(SlowRequests::newId, "GET", "/fast", System.nanoTime() + Timeouts.HANG.toNanos());
-
-    assertThat(slow.listing().slowRequests())
-        .extracting(SlowRequests.Entry::path)
-        .hasSize(100)
-        .startsWith("/100")
-        .endsWith("/1");
-  }
-
   private String ask(Peer caller, String request) throws IOException {
     return ask(server, caller, request);
   }
 
   private String ask(ApiServer asked, Peer caller, String request) throws IOException {
-    sent.reset();
-    try (var socket = new Socket()) {
+    var sent = new ByteArrayOutputStream();
+    try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        var _ = new Socket(listener.getInetAddress(), listener.getLocalPort());
+        var socket = listener.accept()) {
       asked.serve(
           new HttpConnection(
               caller, socket, new ByteArrayInputStream(request.getBytes(UTF_8)), sent));

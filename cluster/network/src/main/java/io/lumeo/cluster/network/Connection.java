@@ -79,10 +79,14 @@ final class Connection {
 
   /// The TLS of a node; without keys that of one that joins.
   static SSLSocketFactory tls(TrustManager trust, KeyManager... keys) {
+    return context(trust, keys).getSocketFactory();
+  }
+
+  static SSLContext context(TrustManager trust, KeyManager... keys) {
     try {
       var context = SSLContext.getInstance("TLSv1.3");
       context.init(keys, new TrustManager[] {trust}, null);
-      return context.getSocketFactory();
+      return context;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JDK has no TLS 1.3", e);
     }

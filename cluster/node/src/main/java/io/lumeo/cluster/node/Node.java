@@ -2,7 +2,6 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.api.ApiServer;
-import io.lumeo.cluster.api.Route;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.Enrollment;
 import io.lumeo.cluster.network.JoinToken;
@@ -13,6 +12,7 @@ import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.Service;
+import io.lumeo.http.Route;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.Units;
@@ -239,7 +239,9 @@ public final class Node implements Closeable {
                 .routes());
     routes.addAll(ofRole);
     var api =
-        new ApiServer(configuration.peer(), routes, configuration.apiTrustedAddresses(), requests);
+        own(
+            new ApiServer(
+                configuration.peer(), routes, configuration.apiTrustedAddresses(), requests));
     own(
         TlsServer.listen(
             new InetSocketAddress(configuration.listen(), configuration.port()),

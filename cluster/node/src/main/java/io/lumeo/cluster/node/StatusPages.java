@@ -1,9 +1,12 @@
 package io.lumeo.cluster.node;
 
-import io.lumeo.cluster.api.Reply;
-import io.lumeo.cluster.api.Route;
+import io.lumeo.cluster.api.ApiJson;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.http.Answer;
+import io.lumeo.http.Route;
+import io.lumeo.http.Shape;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,34 +37,30 @@ final class StatusPages {
 
   List<Route> routes() {
     return List.of(
-        Route.download(
-                "GET",
-                "/metrics",
-                "The figures of this node.",
-                PROMETHEUS,
-                _ -> onLoop(this::metrics))
-            .forAnybody(),
-        Route.json(
+        Route.of("GET", "/metrics", "The figures of this node.", _ -> onLoop(this::metrics))
+            .giving(Shape.other(PROMETHEUS))
+            .open(),
+        Route.of(
                 "GET",
                 "/api/v1/health",
                 "Whether this node can do its work; with status 503 if not.",
-                Health.class,
                 _ -> onLoop(() -> health(report.problems())))
-            .forAnybody());
+            .giving(Shape.one(Health.class))
+            .open());
   }
 
-  private Reply metrics() {
+  private Answer metrics() {
     var metrics = new Metrics(cluster, node.id());
     report.measure(metrics);
-    return Reply.text(PROMETHEUS, metrics.text());
+    return Answer.of(200, PROMETHEUS, metrics.text().getBytes(StandardCharsets.UTF_8));
   }
 
-  private Reply health(List<String> problems) {
-    return Reply.json(new Health(node.id(), node.role(), cluster, problems.isEmpty(), problems))
+  private Answer health(List<String> problems) {
+    return ApiJson.answer(new Health(node.id(), node.role(), cluster, problems.isEmpty(), problems))
         .withStatus(problems.isEmpty() ? 200 : 503);
   }
 
-  private Reply onLoop(Supplier<Reply> page) {
+  private Answer onLoop(Supplier<Answer> page) {
     return CompletableFuture.supplyAsync(page, loop)
         .completeOnTimeout(
             health(List.of("its event loop does not answer")),

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 /// every attempt is reported. Safe for use by several threads.
 public final class Alerting {
   private static final Duration STANDING_EVERY = Duration.ofMinutes(1);
-  private static final HttpSender PINGER =
-      HttpSender.within(Duration.ofSeconds(10), AddressRule.ANY);
+  private static final WebhookSender PINGER =
+      WebhookSender.within(Duration.ofSeconds(10), AddressRule.ANY);
   private static final Duration SILENCES_KEPT = Duration.ofDays(90);
   private static final String STANDING = "standing";
   private static final String PING = "ping/";

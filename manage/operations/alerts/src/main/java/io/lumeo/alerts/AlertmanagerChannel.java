@@ -46,7 +46,7 @@ public record AlertmanagerChannel(
   public void deliver(Message message, ChannelContext context) throws DeliveryFailure {
     var alerts = message.notices().stream().map(notice -> alert(notice, message.at())).toList();
     var url = URI.create(address.toString().replaceAll("/+$", "") + "/api/v2/alerts");
-    HttpSender.within(timeout, AddressRule.ANY)
+    WebhookSender.within(timeout, AddressRule.ANY)
         .post(url, context.headers(name, token), Json.write(alerts));
   }
 

@@ -44,7 +44,7 @@ public record WebhookChannel(
       var seconds = context.clock().instant().getEpochSecond();
       headers.put("Lumeo-Signature", signature(context.read(name, secret.get()), seconds, body));
     }
-    HttpSender.within(timeout, allowPrivate ? AddressRule.ANY : AddressRule.PUBLIC_ONLY)
+    WebhookSender.within(timeout, allowPrivate ? AddressRule.ANY : AddressRule.PUBLIC_ONLY)
         .post(template.address(url), headers, body);
   }
 

@@ -11,9 +11,6 @@ public final class DriverBodies {
   /// Stands in a path for the served pool and its system, whatever the server calls them.
   public static final String OWN = "_own";
 
-  /// The media type of a response that streams its progress.
-  public static final String PROGRESS_MEDIA_TYPE = "application/x-ndjson";
-
   private DriverBodies() {}
 
   /// What is to be counted.

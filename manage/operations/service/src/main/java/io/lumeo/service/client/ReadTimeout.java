@@ -1,6 +1,5 @@
 package io.lumeo.service.client;
 
-import java.io.BufferedInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,24 +28,34 @@ record ReadTimeout(Duration step, @Nullable Duration limit, Probe probe) {
     return new ReadTimeout(limit, limit, () -> {});
   }
 
-  /// The input of a socket, with this timeout on each read.
-  InputStream input(Socket socket) throws IOException {
-    socket.setSoTimeout(Math.toIntExact(step.toMillis()));
-    // A buffered stream reads only arrays from its source.
-    return new BufferedInputStream(
-        new FilterInputStream(socket.getInputStream()) {
+  /// An unconnected socket with this timeout on each read into an array, as buffered readers do.
+  Socket newSocket() throws IOException {
+    var socket =
+        new Socket() {
           @Override
-          public int read(byte[] target, int from, int lengthBytes) throws IOException {
-            long begunNanos = System.nanoTime();
-            while (true) {
-              try {
-                return in.read(target, from, lengthBytes);
-              } catch (SocketTimeoutException _) {
-                bear(Duration.ofNanos(System.nanoTime() - begunNanos));
-              }
-            }
+          public InputStream getInputStream() throws IOException {
+            return input(super.getInputStream());
           }
-        });
+        };
+    socket.setSoTimeout(Math.toIntExact(step.toMillis()));
+    socket.setTcpNoDelay(true);
+    return socket;
+  }
+
+  private InputStream input(InputStream source) {
+    return new FilterInputStream(source) {
+      @Override
+      public int read(byte[] target, int from, int lengthBytes) throws IOException {
+        long begunNanos = System.nanoTime();
+        while (true) {
+          try {
+            return in.read(target, from, lengthBytes);
+          } catch (SocketTimeoutException _) {
+            bear(Duration.ofNanos(System.nanoTime() - begunNanos));
+          }
+        }
+      }
+    };
   }
 
   /// Returns if there is reason to go on waiting.

@@ -2,10 +2,12 @@ package io.lumeo.service.client;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.http.ErrorResponse;
 import io.lumeo.nbd.NbdClient;
 import io.lumeo.nbd.SocketAddresses;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.StatusView;
+import io.lumeo.problem.Remedy;
 import io.lumeo.service.client.DriverBodies.LinkView;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Progress;
@@ -38,7 +40,7 @@ public final class ServerClient {
   static final int PAGE = 5000;
 
   private final RunningServer server;
-  private final HttpClient http;
+  private final ServerRequests http;
   private final UserPrincipal owner;
 
   /// For reads: they may wait for a change, but not forever.
@@ -54,7 +56,7 @@ public final class ServerClient {
       RunningServer server, Token token, Duration step, Duration limit, Duration healthLimit) {
     this.server = server;
     this.owner = token.owner();
-    this.http = new HttpClient(server.rest(), token);
+    this.http = new ServerRequests(server.rest(), token);
     this.looking = new ReadTimeout(step, limit, () -> server.requireAlive(healthLimit));
     this.working = new ReadTimeout(step, null, () -> server.requireAlive(healthLimit));
   }
@@ -76,7 +78,7 @@ public final class ServerClient {
   /// Asks the listener for its identity, without sending a token.
   static HealthView health(InetSocketAddress address, Duration limit) throws IOException {
     var response =
-        new HttpClient(address, null).send("GET", "/health", null, ReadTimeout.of(limit));
+        new ServerRequests(address, null).send("GET", "/health", null, ReadTimeout.of(limit));
     return Records.fromTree(response.body(), HealthView.class);
   }
 
@@ -163,10 +165,10 @@ public final class ServerClient {
     return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
-  private static @Nullable Object body(HttpClient.Response response)
+  private static @Nullable Object body(ServerRequests.Response response)
       throws StorageFailure, InvalidJson {
     if (response.status() >= 400) {
-      throw Records.fromTree(response.body(), ErrorResponse.class).toFailure();
+      throw toFailure(Records.fromTree(response.body(), ErrorResponse.class));
     }
     return response.body();
   }
@@ -210,5 +212,41 @@ public final class ServerClient {
         "the server's answer makes no sense (%s); see whether it is a Lumeo of this version"
             .formatted(cause.problem().detail()),
         cause);
+  }
+
+  /// The failure that the server has reported.
+  static StorageFailure toFailure(ErrorResponse error) {
+    var reason = error.reason();
+    var steps = error.remedies().toArray(Remedy[]::new);
+    return switch (error.code()) {
+      case NOT_FOUND -> new StorageFailure.NotFound(reason, steps);
+      case ALREADY_EXISTS -> new StorageFailure.AlreadyExists(reason, steps);
+      case BUSY, TOO_MANY -> new StorageFailure.Busy(reason, steps);
+      case MOVED, CHANGED -> new StorageFailure.Moved(reason, steps);
+      case DENIED, UNAUTHORIZED -> new StorageFailure.Denied(reason, steps);
+      case READ_ONLY -> new StorageFailure.ReadOnly(reason, steps);
+      case REFUSED -> new StorageFailure.Refused(reason, steps);
+      case UNSUPPORTED -> new StorageFailure.Unsupported(reason, steps);
+      case OUT_OF_SPACE -> new StorageFailure.OutOfSpace(reason, 0, steps);
+      case DAMAGED -> new StorageFailure.Damaged(reason, new IOException(error.title()), steps);
+      case PARTIAL -> new StorageFailure.Partial(reason, new IOException(error.title()), steps);
+      case FAILED -> new StorageFailure.Unreachable(reason, steps);
+      case STILL_RUNNING, DEADLINE_EXCEEDED -> new StorageFailure.TimedOut(reason, steps);
+      case OUT_OF_RANGE, INVALID_ARGUMENT, TOO_LARGE ->
+          new StorageFailure.InvalidArgument(reason, steps);
+      case COMMAND_FAILED,
+          IO_ERROR,
+          INTERNAL,
+          FOREIGN_HOST,
+          METHOD_NOT_ALLOWED,
+          UNSUPPORTED_MEDIA_TYPE,
+          PROVIDER_UNAVAILABLE,
+          KEY_REUSED,
+          BAD_REQUEST ->
+          new StorageFailure.CommandFailed(reason, steps);
+      default ->
+          new StorageFailure.CommandFailed(
+              "the server answered %d: %s".formatted(error.status(), error.detail()));
+    };
   }
 }

@@ -1,8 +1,8 @@
 package io.lumeo.service.client;
 
-import io.lumeo.http.Secrets;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
+import io.lumeo.http.Secrets;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -1,0 +1,135 @@
+package io.lumeo.http;
+
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/// An HTTP response.
+///
+/// @param content the body
+/// @param kept what may be written down of it: in the audit, and for a client that asks again
+public record Answer(
+    int status, String mediaType, Content content, Content kept, Map<String, String> headers) {
+  /// The body.
+  public sealed interface Content {}
+
+  /// All of it. Never compared with another, so the array does no harm.
+  @SuppressWarnings("ArrayRecordComponent")
+  public record Whole(byte[] bytes) implements Content {}
+
+  /// Written as it comes to be.
+  public record Flowing(Source source) implements Content {}
+
+  /// Writes a body whose length is not known before.
+  @FunctionalInterface
+  public interface Source {
+    /// Of a body that is empty.
+    Source NOTHING = _ -> {};
+
+    /// Writes the whole body. A failure before the first write or flush becomes an error response;
+    /// a later one closes the connection, so that the body never looks complete.
+    void writeTo(OutputStream out) throws IOException;
+  }
+
+  /// JSON of a record, a list of records, or a tree of maps and lists.
+  public static Answer ok(@Nullable Object value) {
+    return json(200, value);
+  }
+
+  /// Something was made; `location` is where it can be asked for.
+  public static Answer created(String location, Object value) {
+    return json(201, value).with("Location", location);
+  }
+
+  /// Accepted; `location` shows the progress.
+  public static Answer accepted(String location, Object task) {
+    return json(202, task).with("Location", location).with("Preference-Applied", "respond-async");
+  }
+
+  /// It is done, and there is nothing to say.
+  public static Answer nothing() {
+    return of(204, "", new byte[0]);
+  }
+
+  /// Something else than JSON.
+  public static Answer of(int status, String mediaType, byte[] body) {
+    var whole = new Whole(body);
+    return new Answer(status, mediaType, whole, whole, Map.of());
+  }
+
+  /// What is written while it is sent.
+  public static Answer flowing(String mediaType, Source source) {
+    var flowing = new Flowing(source);
+    return new Answer(200, mediaType, flowing, flowing, Map.of());
+  }
+
+  /// A streamed body of known length.
+  public static Answer flowing(String mediaType, long lengthBytes, Source source) {
+    return flowing(mediaType, source).with("Content-Length", Long.toString(lengthBytes));
+  }
+
+  /// A file that no longer changes, read while it is sent.
+  ///
+  /// @throws java.nio.file.NoSuchFileException if it is not there
+  public static Answer file(String mediaType, Path file) throws IOException {
+    return flowing(mediaType, Files.size(file), out -> Files.copy(file, out));
+  }
+
+  /// Decorates the source of a streamed body. Other responses are returned unchanged.
+  public Answer mapSource(UnaryOperator<Source> decorator) {
+    return content instanceof Flowing(var source)
+        ? new Answer(status, mediaType, new Flowing(decorator.apply(source)), kept, headers)
+        : this;
+  }
+
+  public Answer withStatus(int other) {
+    return new Answer(other, mediaType, content, kept, headers);
+  }
+
+  /// Forbids content sniffing, and caching unless the response has its own `Cache-Control`.
+  public Answer withSecurityHeaders() {
+    return with("X-Content-Type-Options", "nosniff")
+        .with("Cache-Control", headers.getOrDefault("Cache-Control", "no-store"));
+  }
+
+  /// The same with one more header.
+  public Answer with(String name, String value) {
+    var all = new HashMap<>(headers);
+    all.put(name, value);
+    return new Answer(status, mediaType, content, kept, all);
+  }
+
+  /// The same, of which only `value` may be written down: the rest holds a secret.
+  public Answer keeping(Object value) {
+    return new Answer(status, mediaType, content, new Whole(Json.write(value)), headers);
+  }
+
+  /// The response for a failure.
+  public static Answer of(Throwable failure) {
+    return failure instanceof HttpProblem refused
+        ? refused.answer()
+        : of(ErrorResponse.of(failure));
+  }
+
+  public static Answer of(ErrorResponse problem) {
+    return of(problem.status(), ErrorResponse.MEDIA_TYPE, Json.write(problem));
+  }
+
+  /// The tree of what may be written down, if that is JSON.
+  public @Nullable Object keptTree() throws InvalidJson {
+    // A streamed body keeps something whole only through keeping(), which writes JSON.
+    boolean isJson = mediaType.endsWith("json") || content instanceof Flowing;
+    return kept instanceof Whole(var bytes) && bytes.length > 0 && isJson ? Json.read(bytes) : null;
+  }
+
+  private static Answer json(int status, @Nullable Object value) {
+    return of(status, "application/json", Json.write(value));
+  }
+}

@@ -1,0 +1,83 @@
+package io.lumeo.http;
+
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.ProblemSource;
+import io.lumeo.problem.Remedy;
+import java.io.IOException;
+import java.util.List;
+
+/// An error response: RFC 9457, `application/problem+json`.
+///
+/// @param type `urn:lumeo:problem:<code>`
+/// @param title the title of the code
+/// @param status the HTTP status
+/// @param detail one line: what happened, to what, why, what to do
+/// @param code what a program decides on
+/// @param reason the detail without the text of the remedies
+public record ErrorResponse(
+    String type,
+    String title,
+    int status,
+    String detail,
+    ProblemCode code,
+    String reason,
+    List<Remedy> remedies) {
+  public static final String MEDIA_TYPE = "application/problem+json";
+  private static final String TYPE_PREFIX = "urn:lumeo:problem:";
+
+  public static ErrorResponse of(ProblemCode code, String detail) {
+    return of(Problem.of(code, "", detail));
+  }
+
+  public static ErrorResponse of(Problem problem) {
+    var code = problem.code();
+    return new ErrorResponse(
+        TYPE_PREFIX + code.id(),
+        problem.title(),
+        statusOf(code),
+        problem.message(),
+        code,
+        problem.detail(),
+        problem.remedies());
+  }
+
+  /// Converts a failure. The text of internal errors is not shown: it belongs in the log.
+  public static ErrorResponse of(Throwable failure) {
+    return switch (failure) {
+      case ProblemSource known -> of(known.problem());
+
+      case IOException e -> of(ProblemSource.problemOf(e));
+      default ->
+          of(ProblemCode.INTERNAL, "the request failed unexpectedly; the server's log says how");
+    };
+  }
+
+  /// The HTTP status of an error code.
+  public static int statusOf(ProblemCode code) {
+    return switch (code) {
+      case OUT_OF_RANGE, INVALID_ARGUMENT, BAD_REQUEST -> 400;
+      case UNAUTHORIZED -> 401;
+      case DENIED -> 403;
+      case NOT_FOUND -> 404;
+      case METHOD_NOT_ALLOWED -> 405;
+      case ALREADY_EXISTS, BUSY, READ_ONLY, MOVED -> 409;
+      case CHANGED -> 412;
+      case TOO_LARGE -> 413;
+      case UNSUPPORTED_MEDIA_TYPE -> 415;
+      case FOREIGN_HOST -> 421;
+      case UNSUPPORTED, REFUSED, KEY_REUSED -> 422;
+      case TOO_MANY -> 429;
+      case PROVIDER_UNAVAILABLE -> 502;
+      case COMMAND_FAILED, PARTIAL, FAILED, DEADLINE_EXCEEDED -> 503;
+      case STILL_RUNNING -> 504;
+      case OUT_OF_SPACE -> 507;
+      default -> 500;
+    };
+  }
+
+  /// The same error with a more specific status than that of its code.
+  public ErrorResponse withStatus(int other) {
+    return new ErrorResponse(type, title, other, detail, code, reason, remedies);
+  }
+}

@@ -1,0 +1,48 @@
+package io.lumeo.http;
+
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.ProblemSource;
+import java.io.IOException;
+
+/// A failure of a request, which is sent as an [ErrorResponse].
+public final class HttpProblem extends IOException implements ProblemSource {
+  private static final long serialVersionUID = 1;
+
+  private final transient Problem problem;
+  private final String header;
+  private final String value;
+
+  public HttpProblem(ProblemCode code, String detail) {
+    this(code, detail, "", "");
+  }
+
+  /// A header that the answer is to have besides.
+  public HttpProblem(ProblemCode code, String detail, String header, String value) {
+    this(Problem.of(code, "", detail), header, value);
+  }
+
+  private HttpProblem(Problem problem, String header, String value) {
+    super(problem.message());
+    this.problem = problem;
+    this.header = header;
+    this.value = value;
+  }
+
+  @Override
+  public Problem problem() {
+    return problem;
+  }
+
+  Answer answer() {
+    var answer = Answer.of(ErrorResponse.of(problem));
+    return header.isEmpty() ? answer : answer.with(header, value);
+  }
+
+  /// Wraps a handler's checked exception, which keeps its problem code and becomes the cause.
+  public static HttpProblem of(Exception failure) {
+    var wrapped = new HttpProblem(ProblemSource.problemOf(failure), "", "");
+    wrapped.initCause(failure);
+    return wrapped;
+  }
+}

@@ -1,0 +1,225 @@
+package io.lumeo.http;
+
+import io.helidon.common.concurrency.limits.FixedLimit;
+import io.helidon.http.DirectHandler;
+import io.helidon.http.HeaderNames;
+import io.helidon.http.Status;
+import io.helidon.http.encoding.ContentEncodingContext;
+import io.helidon.http.media.MediaContext;
+import io.helidon.webserver.CloseConnectionException;
+import io.helidon.webserver.ListenerConfig;
+import io.helidon.webserver.WebServer;
+import io.helidon.webserver.http.DirectHandlers;
+import io.helidon.webserver.http.HttpRouting;
+import io.helidon.webserver.http1.Http1Config;
+import io.helidon.webserver.http1.Http1ConnectionSelector;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.Json;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// The HTTP/1.1 server, on Helidon. It [listens][#listen] on ports of its own, or [serves][#serve]
+/// connections that another listener has accepted. All of its connections share one set of
+/// [HttpLimits]. Thread-safe.
+public final class HttpServer implements AutoCloseable {
+  private static final Logger LOG = System.getLogger(HttpServer.class.getName());
+  private static final Duration STOP_GRACE = Duration.ofSeconds(5);
+
+  /// Helidon's default.
+  private static final int MOST_HEADERS_KIB = 16;
+
+  /// A file name of 1,024 bytes is three times as long when encoded, and a listing names two.
+  static final int MAX_REQUEST_LINE_BYTES = 16 << 10;
+
+  private final Profile profile;
+  private final Proxies proxies;
+  private final ConnectionLimits connections;
+  private final Http1Config protocol;
+  private final ListenerConfig accepted;
+  private final List<WebServer> listeners = new ArrayList<>();
+  private final List<CertificateWatch> watches = new ArrayList<>();
+
+  /// The requests that a server accepts.
+  public enum Profile {
+    /// Strictly validated requests with bodies of at most [ReceivedBody#LONGEST_BYTES].
+    API,
+    /// Bodies of any size. Paths and headers are user data that the handler validates: Helidon
+    /// would refuse an object with a `Content-Encoding`, for example.
+    FILES
+  }
+
+  /// Answers requests, each on the thread of its connection.
+  @FunctionalInterface
+  public interface Handler {
+    Answer answer(Request request) throws IOException;
+
+    /// Converts a failure to an [ErrorResponse], and logs an unexpected one.
+    default Answer answerOrError(Request request) {
+      try {
+        return answer(request);
+      } catch (IOException e) {
+        return Answer.of(e);
+      } catch (RuntimeException e) {
+        LOG.log(Level.ERROR, request + " failed", e);
+        return Answer.of(e);
+      }
+    }
+  }
+
+  /// Creates a server that does not listen yet.
+  ///
+  /// @param proxies the trusted reverse proxies
+  public HttpServer(Profile profile, HttpLimits limits, Set<InetAddress> proxies) {
+    this.profile = profile;
+    this.proxies = new Proxies(proxies);
+    this.connections = new ConnectionLimits(limits, proxies);
+    var http = Http1Config.builder().addReceiveListener(HttpAdapter.LISTENER);
+    if (profile == Profile.FILES) {
+      http.maxPrologueLength(MAX_REQUEST_LINE_BYTES)
+          .validatePath(false)
+          .validatePrologue(false)
+          .validateRequestHeaders(false);
+    }
+    this.protocol = http.build();
+    this.accepted = configure(ListenerConfig.builder()).build();
+  }
+
+  /// Starts a listener and returns its address.
+  ///
+  /// @param address port 0 selects a free port
+  /// @param certificates are reloaded when their files change; null for plain HTTP
+  /// @throws BindException if the address is in use or not of this machine
+  public synchronized InetSocketAddress listen(
+      InetSocketAddress address, @Nullable Certificates certificates, Handler handler)
+      throws IOException {
+    // Helidon only logs why it cannot bind.
+    try (var probe = new ServerSocket()) {
+      probe.bind(address);
+    }
+    var builder =
+        configure(WebServer.builder())
+            .shutdownHook(false)
+            .shutdownGracePeriod(STOP_GRACE)
+            .address(address.getAddress())
+            .port(address.getPort())
+            .connectionOptions(connections)
+            .routing(routing(handler));
+    if (certificates != null) {
+      // With NIO it would ask a name server about each client.
+      builder.useNio(false).tls(certificates.read());
+    }
+    var listener = builder.build().start();
+    if (!listener.isRunning()) {
+      throw new BindException("the listener did not start; see the log");
+    }
+    listeners.add(listener);
+    if (certificates != null) {
+      watches.add(new CertificateWatch(certificates, listener::reloadTls));
+    }
+    return new InetSocketAddress(address.getAddress(), listener.port());
+  }
+
+  /// Serves one request on the calling thread, and closes the socket. The request's head must
+  /// arrive within the transfer timeout.
+  ///
+  /// @param socket the TCP socket; `in` and `out` may be those of a TLS layer above it
+  public void serve(Socket socket, InputStream in, OutputStream out, Handler handler)
+      throws IOException {
+    socket.setSoTimeout(0); // every transfer has a deadline
+    var ends = connections.enter(socket);
+    var headTimeout = connections.closeAfterTimeout(ends);
+    Handler once =
+        request -> {
+          headTimeout.cancel(false);
+          return handler.answerOrError(request).with("Connection", "close");
+        };
+    try {
+      var context = new AcceptedConnection(socket, in, out, accepted, routing(once));
+      Http1ConnectionSelector.builder()
+          .config(protocol)
+          .build()
+          .connection(context)
+          .handle(FixedLimit.create());
+    } catch (CloseConnectionException e) {
+      LOG.log(Level.TRACE, "a connection has ended", e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the server is stopping");
+    } finally {
+      headTimeout.cancel(false);
+      connections.close(ends);
+    }
+  }
+
+  /// Stops listening, gives running requests a few seconds, and closes all connections.
+  @Override
+  public synchronized void close() {
+    watches.forEach(CertificateWatch::close);
+    listeners.forEach(WebServer::stop);
+    connections.closeAll();
+  }
+
+  private HttpRouting.Builder routing(Handler handler) {
+    return HttpRouting.builder().any(new HttpAdapter(handler, proxies, connections)::handle);
+  }
+
+  private <B extends ListenerConfig.BuilderBase<B, ?>> B configure(B listener) {
+    var refusals = DirectHandlers.builder();
+    for (var event : DirectHandler.EventType.values()) {
+      refusals.addHandler(event, HttpServer::refuse);
+    }
+    return listener
+        .protocolsDiscoverServices(false)
+        .addProtocol(protocol)
+        .mediaContext(MediaContext.create())
+        .contentEncoding(ContentEncodingContext.create())
+        .maxPayloadSize(profile == Profile.API ? ReceivedBody.LONGEST_BYTES : -1)
+        .directHandlers(refusals.build());
+  }
+
+  /// What never reached a resource: a request that is not HTTP, too large, or of another version.
+  private static DirectHandler.TransportResponse refuse(
+      DirectHandler.TransportRequest request,
+      DirectHandler.EventType event,
+      Status status,
+      io.helidon.http.ServerResponseHeaders headers,
+      String message) {
+    var kind =
+        switch (status.code()) {
+          case 404 -> ProblemCode.NOT_FOUND;
+          case 413 -> ProblemCode.TOO_LARGE;
+          case 500 -> ProblemCode.INTERNAL;
+          default -> ProblemCode.BAD_REQUEST;
+        };
+    var detail =
+        switch (kind) {
+          case INTERNAL -> "the request failed; the server's log says why";
+          case BAD_REQUEST ->
+              "%s: send HTTP/1.1 with one Host, one length, and headers of %d KiB at most"
+                  .formatted(status.reasonPhrase(), MOST_HEADERS_KIB);
+          default -> status.reasonPhrase();
+        };
+    var problem = ErrorResponse.of(kind, detail);
+    return DirectHandler.TransportResponse.builder()
+        .status(Status.create(problem.status()))
+        .headers(headers)
+        .header(HeaderNames.CONTENT_TYPE, ErrorResponse.MEDIA_TYPE)
+        .keepAlive(false)
+        .entity(Json.write(problem))
+        .build();
+  }
+}

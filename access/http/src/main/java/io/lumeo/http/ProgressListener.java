@@ -1,0 +1,14 @@
+package io.lumeo.http;
+
+/// Receives the progress of a request: a client that watches it, or the task that runs it.
+@FunctionalInterface
+public interface ProgressListener {
+  /// Ignores progress and never cancels.
+  ProgressListener NONE = (_, _) -> true;
+
+  /// Reports `done` of `total`, in any unit. Returns false if the work should stop.
+  boolean update(long done, long total);
+
+  /// Reports the id of the plan that carries the request out.
+  default void isDoneBy(String plan) {}
+}

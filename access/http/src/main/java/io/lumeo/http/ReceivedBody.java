@@ -1,0 +1,181 @@
+package io.lumeo.http;
+
+import io.helidon.common.buffers.DataReader;
+import io.helidon.http.HeaderNames;
+import io.helidon.http.RequestException;
+import io.helidon.webserver.http.ServerRequest;
+import io.lumeo.problem.ProblemCode;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// A request body, with bounds on time and memory. It is read either as a stream or whole. A client
+/// that waits for `100 Continue` gets it at the first read. Not thread-safe.
+public final class ReceivedBody extends InputStream implements Call.Body {
+  /// The limit for a body that is read whole. A batch of a thousand snapshots fits.
+  public static final int LONGEST_BYTES = 256 << 10;
+
+  /// The same for an unauthenticated request: a password or a provider's callback.
+  public static final int LONGEST_OF_STRANGERS_BYTES = 8 << 10;
+
+  /// So much has to arrive within the time of a transfer.
+  private static final int SLICE_BYTES = 64 << 10;
+
+  private static final int MAX_CHUNK_BYTES = 4 << 20;
+  private static final int MAX_CHUNK_LINE_BYTES = 32;
+  private static final Pattern CHUNK_LINE = Pattern.compile("\\p{XDigit}{1,8}");
+  private static final long MAX_DISCARDED_BYTES = 16 << 20;
+
+  private final ServerRequest request;
+  private final DataReader connection;
+  private final Exchange exchange;
+  private final boolean chunked;
+  private @Nullable InputStream stream;
+  private boolean failed;
+  private int longestBytes = LONGEST_BYTES;
+  private byte @Nullable [] whole;
+
+  /// Of the whole body, or of the current chunk of one in HTTP's chunks.
+  private long leftBytes;
+
+  private boolean ended;
+
+  ReceivedBody(ServerRequest request, DataReader connection, Exchange exchange) {
+    this.request = request;
+    this.connection = connection;
+    this.exchange = exchange;
+    chunked = request.headers().contains(HeaderNames.TRANSFER_ENCODING);
+    leftBytes = chunked ? 0 : request.headers().contentLength().orElse(0);
+    ended = !chunked && leftBytes == 0;
+  }
+
+  /// Lowers the limit to that of an unauthenticated request.
+  public void isOfStranger() {
+    longestBytes = LONGEST_OF_STRANGERS_BYTES;
+  }
+
+  @Override
+  public byte[] bytes() throws IOException {
+    var type = request.headers().first(HeaderNames.CONTENT_TYPE).orElse("");
+    if (!type.split(";", 2)[0].strip().equalsIgnoreCase("application/json")) {
+      throw new HttpProblem(
+          ProblemCode.UNSUPPORTED_MEDIA_TYPE,
+          "the body must be JSON; send it with 'Content-Type: application/json'");
+    }
+    return raw();
+  }
+
+  /// The whole body, of any type. It must arrive within one transfer timeout.
+  public byte[] raw() throws IOException {
+    if (whole == null) {
+      var read = new ByteArrayOutputStream();
+      exchange.inTime(() -> read.writeBytes(readNBytes(longestBytes + 1)));
+      whole = read.toByteArray();
+    }
+    if (whole.length > longestBytes) {
+      throw tooLarge();
+    }
+    return whole;
+  }
+
+  @Override
+  public InputStream stream() {
+    return this;
+  }
+
+  @Override
+  public int read() throws IOException {
+    var one = new byte[1];
+    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
+  }
+
+  @Override
+  public int read(byte[] bytes, int from, int mostBytes) throws IOException {
+    if (mostBytes == 0) {
+      return 0;
+    }
+    if (failed) {
+      throw truncated();
+    }
+    if (ended) {
+      return -1;
+    }
+    try {
+      return exchange.counted(() -> receive(bytes, from, Math.min(mostBytes, SLICE_BYTES)));
+    } catch (IOException | RuntimeException e) {
+      // The web server has many unchecked exceptions for a client that is gone or speaks no HTTP.
+      failed = true;
+      throw switch (e) {
+        case HttpProblem refusal -> refusal;
+        case RequestException known when known.status().code() == 413 -> tooLarge();
+        default -> (HttpProblem) truncated().initCause(e);
+      };
+    }
+  }
+
+  /// Discards a short rest: a client that is still sending would not see its answer.
+  ///
+  /// @return whether the connection can take another request
+  boolean finish() {
+    if (ended) {
+      return true;
+    }
+    boolean waits = request.headers().contains(HeaderNames.EXPECT) && stream == null;
+    if (failed || waits || chunked || leftBytes > MAX_DISCARDED_BYTES) {
+      return false;
+    }
+    try {
+      exchange.inTime(() -> transferTo(OutputStream.nullOutputStream()));
+      return true;
+    } catch (IOException _) {
+      return false; // the answer is tried all the same
+    }
+  }
+
+  private int receive(byte[] bytes, int from, int mostBytes) throws IOException {
+    if (stream == null) {
+      stream = request.content().inputStream();
+    }
+    if (leftBytes == 0) {
+      leftBytes = nextChunkBytes();
+    }
+    int wanted = (int) Math.min(mostBytes, leftBytes);
+    if (stream.readNBytes(bytes, from, wanted) < wanted) {
+      throw new IOException("the connection has ended");
+    }
+    leftBytes -= wanted;
+    if (leftBytes == 0 && (!chunked || wanted == 0)) {
+      ended = stream.read() < 0;
+    }
+    return wanted == 0 ? -1 : wanted;
+  }
+
+  /// The web server holds a whole chunk in memory, and a line of any length. So they are looked at
+  /// before it reads them.
+  private long nextChunkBytes() throws HttpProblem {
+    int length = connection.findNewLine(MAX_CHUNK_LINE_BYTES);
+    var line = connection.getBuffer(length).readString(length);
+    if (!CHUNK_LINE.matcher(line).matches() || Long.parseLong(line, 16) > MAX_CHUNK_BYTES) {
+      throw new HttpProblem(
+          ProblemCode.BAD_REQUEST, "a chunk of HTTP has 4 MiB at most, and no extension");
+    }
+    long bytes = Long.parseLong(line, 16);
+    if (bytes == 0
+        && !connection.getBuffer(length + 4).readString(length + 4).endsWith("\r\n\r\n")) {
+      throw new HttpProblem(ProblemCode.BAD_REQUEST, "HTTP trailers are not supported");
+    }
+    return bytes;
+  }
+
+  private HttpProblem tooLarge() {
+    return new HttpProblem(
+        ProblemCode.TOO_LARGE, "the body is larger than " + longestBytes + " bytes");
+  }
+
+  private static HttpProblem truncated() {
+    return new HttpProblem(ProblemCode.BAD_REQUEST, "the body is cut short or too slow");
+  }
+}

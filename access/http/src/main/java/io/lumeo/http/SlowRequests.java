@@ -1,0 +1,49 @@
+package io.lumeo.http;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Supplier;
+
+/// The latest requests that took longer than a threshold. Thread-safe.
+public final class SlowRequests {
+  private final Duration threshold;
+  private final int capacity;
+  private final Deque<SlowRequest> latest = new ArrayDeque<>();
+
+  /// A slow request.
+  ///
+  /// @param path without its query, which may hold secrets
+  /// @param timestamp when it arrived
+  public record SlowRequest(
+      String requestId, String method, String path, long durationMs, Instant timestamp) {}
+
+  public SlowRequests(Duration threshold, int capacity) {
+    this.threshold = threshold;
+    this.capacity = capacity;
+  }
+
+  /// Records a request that has just ended, if it was slow.
+  ///
+  /// @param beganNanos its start, from [System#nanoTime]
+  public void record(Supplier<String> id, String method, String path, long beganNanos) {
+    var took = Duration.ofNanos(System.nanoTime() - beganNanos);
+    if (took.compareTo(threshold) >= 0) {
+      add(new SlowRequest(id.get(), method, path, took.toMillis(), Instant.now().minus(took)));
+    }
+  }
+
+  /// The latest first.
+  public synchronized List<SlowRequest> list() {
+    return List.copyOf(latest);
+  }
+
+  private synchronized void add(SlowRequest request) {
+    latest.addFirst(request);
+    if (latest.size() > capacity) {
+      latest.removeLast();
+    }
+  }
+}

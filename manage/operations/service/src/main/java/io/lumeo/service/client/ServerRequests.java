@@ -1,0 +1,153 @@
+package io.lumeo.service.client;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.http.HttpClient;
+import io.lumeo.http.ProgressLines;
+import io.lumeo.http.Secrets;
+import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Progress;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// JSON requests to the local server, each on its own connection.
+///
+/// The token is shown only to a server that has proved to know it; any other is refused with
+/// [StorageException.Denied].
+record ServerRequests(InetSocketAddress address, @Nullable Token token) {
+  private static final int MAX_BODY_BYTES = 256 << 20;
+
+  /// A response, with the JSON tree of its body.
+  record Response(int status, @Nullable Object body) {}
+
+  /// Sends one request; `body` is a record, a list of records, or null for none.
+  ///
+  /// @throws ConnectException if nothing was sent
+  Response send(String method, String path, @Nullable Object body, ReadTimeout timeout)
+      throws IOException {
+    try (var socket = connect(timeout)) {
+      return whole(ask(socket, method, path, body, "application/json"));
+    }
+  }
+
+  /// Posts a long-running request and reports its progress. If `progress` cancels, it disconnects;
+  /// the server notices and stops.
+  ///
+  /// @throws ConnectException if nothing was sent
+  /// @throws InterruptedIOException if `progress` stopped it
+  Response watch(
+      String path, @Nullable Object body, String what, Progress progress, ReadTimeout timeout)
+      throws IOException {
+    try (var socket = connect(timeout)) {
+      var response = ask(socket, "POST", path, body, ProgressLines.MEDIA_TYPE);
+      return response.header("Content-Type").startsWith(ProgressLines.MEDIA_TYPE)
+          ? lastLine(new BufferedInputStream(response.body()), what, progress)
+          : whole(response);
+    }
+  }
+
+  /// A server whose queue of connections is full is silent, not gone.
+  private Socket connect(ReadTimeout timeout) throws IOException {
+    long begunNanos = System.nanoTime();
+    while (true) {
+      var socket = timeout.newSocket();
+      try {
+        socket.connect(address, Math.toIntExact(timeout.step().toMillis()));
+        return socket;
+      } catch (SocketTimeoutException _) {
+        socket.close();
+        timeout.bear(Duration.ofNanos(System.nanoTime() - begunNanos));
+      } catch (IOException e) {
+        socket.close();
+        throw e;
+      }
+    }
+  }
+
+  private HttpClient.Response ask(
+      Socket socket, String method, String path, @Nullable Object body, String accept)
+      throws IOException {
+    var headers = new HashMap<>(Map.of("Connection", "close", "Accept", accept));
+    if (token != null) {
+      requireProof(token, socket);
+      headers.put("Authorization", token.authorization());
+    }
+    if (body != null) {
+      headers.put("Content-Type", "application/json");
+    }
+    return HttpClient.send(
+        socket, method, path, headers, body == null ? new byte[0] : Json.write(body));
+  }
+
+  /// Asked on every connection: anybody can take the port of a server that has just ended.
+  private void requireProof(Token secret, Socket socket) throws IOException {
+    var challenge = Secrets.next();
+    var response =
+        HttpClient.send(
+            socket, "HEAD", "/health/live", Map.of(Token.CHALLENGE, challenge), new byte[0]);
+    var expected =
+        secret.proof(challenge, socket.getLocalSocketAddress(), socket.getRemoteSocketAddress());
+    // A challenge is used once, so the comparison's timing leaks nothing.
+    if (!expected.equals(response.header(Token.PROOF))) {
+      throw new StorageException.Denied(
+          "the server at %s does not prove that it knows the token, so it is not shown the token; see who listens there, and if it is your server, restart it"
+              .formatted(SocketAddresses.toText(address)));
+    }
+  }
+
+  private static Response whole(HttpClient.Response response) throws IOException {
+    return new Response(response.status(), Json.read(response.bytes(MAX_BODY_BYTES)));
+  }
+
+  /// Reports each line to `progress`; the last one is the answer.
+  private static Response lastLine(InputStream in, String what, Progress progress)
+      throws IOException {
+    var text = new ByteArrayOutputStream();
+    while (text.size() <= MAX_BODY_BYTES) {
+      int octet = in.read();
+      if (octet < 0) {
+        throw new EOFException("the server closed the connection before the work was done");
+      }
+      text.write(octet);
+      if (octet == '\n') {
+        var last = handleLine(Json.read(text.toByteArray()), what, progress);
+        if (last != null) {
+          return last;
+        }
+        text.reset();
+      }
+    }
+    throw new IOException("the server sends a line that has no end");
+  }
+
+  /// Returns the answer, or null for a line of progress.
+  private static @Nullable Response handleLine(
+      @Nullable Object tree, String what, Progress progress) throws IOException {
+    if (!(tree instanceof Map<?, ?> line)) {
+      throw new IOException("the server sends a line that is no object");
+    }
+    if (line.get("problem") instanceof Map<?, ?> problem) {
+      return new Response(
+          problem.get("status") instanceof Long code ? code.intValue() : 500, problem);
+    }
+    if (line.get("done") instanceof Long done && line.get("total") instanceof Long total) {
+      progress.report(what, done, total);
+      if (progress.isCancelled()) {
+        throw new InterruptedIOException("stopped; what was done so far stays");
+      }
+    }
+    return line.containsKey("result") ? new Response(200, line.get("result")) : null;
+  }
+}

@@ -1,0 +1,80 @@
+package io.lumeo.service.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.http.ErrorResponse;
+import io.lumeo.http.HttpProblem;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class ErrorResponseTest {
+  static Stream<Arguments> failures() {
+    return Stream.of(
+        Arguments.of(new StorageFailure.NotFound("m", RemedyAction.LIST_VOLUMES.of()), 404),
+        Arguments.of(new StorageFailure.AlreadyExists("m"), 409),
+        Arguments.of(new StorageFailure.Busy("m"), 409),
+        Arguments.of(new StorageFailure.Moved("m"), 409),
+        Arguments.of(new StorageFailure.ReadOnly("m"), 409),
+        Arguments.of(new StorageFailure.Refused("m"), 422),
+        Arguments.of(new StorageFailure.Unsupported("m"), 422),
+        Arguments.of(new StorageFailure.Denied("m"), 403),
+        Arguments.of(new StorageFailure.OutOfSpace("m", 0), 507),
+        Arguments.of(new StorageFailure.InvalidArgument("m"), 400),
+        Arguments.of(new StorageFailure.Damaged("m", new IOException()), 500),
+        Arguments.of(new StorageFailure.Partial("m", new IOException()), 503),
+        Arguments.of(new StorageFailure.CommandFailed("m"), 503),
+        Arguments.of(new StorageFailure.Unreachable("m"), 503));
+  }
+
+  @ParameterizedTest
+  @MethodSource("failures")
+  void aFailureIsTheSameAtTheOtherEnd(StorageFailure failure, int status) {
+    var problem = ErrorResponse.of(HttpProblem.of(failure));
+
+    assertThat(problem.status()).isEqualTo(status);
+    assertThat(problem.code()).isEqualTo(failure.problem().code());
+    assertThat(ServerClient.toFailure(problem).problem()).isEqualTo(failure.problem());
+    assertThat(ServerClient.toFailure(problem))
+        .hasSameClassAs(failure)
+        .hasMessage(failure.getMessage());
+  }
+
+  @Test
+  void aFaultOfOursDoesNotShowItsInside() {
+    var problem = ErrorResponse.of(new IllegalStateException("secret"));
+
+    assertThat(problem.status()).isEqualTo(500);
+    assertThat(problem.detail()).doesNotContain("secret");
+  }
+
+  @Test
+  void aCodeFromANewerServerIsStillAFailure() throws IOException {
+    assertThat(
+            ServerClient.toFailure(
+                Records.fromTree(
+                    Map.of(
+                        "type",
+                        "urn:lumeo:problem:new",
+                        "title",
+                        "New",
+                        "status",
+                        418L,
+                        "detail",
+                        "d",
+                        "code",
+                        "new",
+                        "reason",
+                        "d"),
+                    ErrorResponse.class)))
+        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .hasMessage("the server answered 418: d");
+  }
+}

@@ -1,0 +1,71 @@
+package io.lumeo.architecture;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import org.junit.jupiter.api.Test;
+
+/// There is one HTTP server and one HTTP client, both in `io.lumeo.http`.
+class HttpStackTest {
+  private static final String HTTP = "io.lumeo.http..";
+
+  @Test
+  void onlyTheHttpModuleUsesHelidon() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage(HTTP)
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("io.helidon..")
+        .check(Production.CLASSES);
+  }
+
+  @Test
+  void onlyOneClassUsesApacheHttpClient() {
+    noClasses()
+        .that()
+        .haveNameNotMatching("io\\.lumeo\\.http\\..*HttpClient(\\$.*)?")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("org.apache.hc..")
+        .check(Production.CLASSES);
+  }
+
+  @Test
+  void theProductUsesNeitherServerNorClientOfTheJdk() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages("io.lumeo.testing..", "io.lumeo.benchmarks..")
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching(
+            "(com\\.sun\\.net\\.httpserver|java\\.net\\.http)\\..*|java.*URLConnection")
+        .check(Production.CLASSES);
+  }
+
+  @Test
+  void noOtherClassWritesOrParsesTheProtocol() throws IOException {
+    var files = new ArrayList<String>();
+    for (var file : Production.sourceFiles()) {
+      if (Files.readString(file).contains("HTTP/1.")) {
+        files.add(file.getFileName().toString());
+      }
+    }
+    assertThat(files).containsExactlyInAnyOrder("HttpServer.java", "AcceptedConnection.java");
+  }
+
+  @Test
+  void routesErrorsAuthenticationAndOpenApiExistOnce() {
+    classes()
+        .that()
+        .haveNameMatching(
+            ".*\\.(Route|ErrorResponse|Authenticator|OpenApi|SlowRequests|HttpAdapter|ReceivedBody)")
+        .should()
+        .resideInAPackage(HTTP)
+        .check(Production.CLASSES);
+  }
+}
