@@ -4,27 +4,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.cli {
   requires transitive info.picocli;
-  requires transitive io.lumeo.agent;
-  requires transitive io.lumeo.commands;
-  requires transitive io.lumeo.lvm;
-  requires transitive io.lumeo.pools;
   requires transitive io.lumeo.service;
-  requires transitive io.lumeo.storage;
-  requires transitive io.lumeo.thin;
-  requires io.lumeo.audit;
-  requires io.lumeo.buckets;
-  requires io.lumeo.cluster.driver;
-  requires io.lumeo.configuration;
-  requires io.lumeo.doctor;
-  requires io.lumeo.forecasts;
-  requires io.lumeo.fuse;
-  requires io.lumeo.alerts;
-  requires io.lumeo.reports;
-  requires io.lumeo.tuning;
-  requires io.lumeo.nbd;
-  requires io.lumeo.policies;
-  requires io.lumeo.s3;
-  requires io.lumeo.state;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cli;

@@ -4,13 +4,10 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.rest {
   requires transitive io.lumeo.accounts;
-  requires transitive io.lumeo.agent;
-  requires io.lumeo.cluster.driver;
   requires transitive io.lumeo.http;
   requires transitive io.lumeo.service;
   requires transitive io.lumeo.oidc;
   requires transitive io.lumeo.pools;
-  requires io.lumeo.s3;
   requires transitive io.lumeo.state;
   requires transitive io.lumeo.storage;
   requires io.prometheus.metrics.config;

@@ -18,8 +18,18 @@ module io.lumeo.service {
 
   exports io.lumeo.service;
   exports io.lumeo.service.audit;
+  exports io.lumeo.service.backup;
+  exports io.lumeo.service.change;
   exports io.lumeo.service.client;
+  exports io.lumeo.service.cluster;
   exports io.lumeo.service.config;
+  exports io.lumeo.service.inventory;
   exports io.lumeo.service.local;
+  exports io.lumeo.service.monitoring;
   exports io.lumeo.service.mount;
+  exports io.lumeo.service.policy;
+  exports io.lumeo.service.pool;
+  exports io.lumeo.service.server;
+  exports io.lumeo.service.snapshot;
+  exports io.lumeo.service.volume;
 }

@@ -74,7 +74,7 @@ final class FirstStart {
 
   private Volumes makeOrOpen(TrustedFolder folder) throws IOException {
     try {
-      return Volumes.create(files, options.format().format(files));
+      return Volumes.create(files, options.format().spec().format(files));
     } catch (StorageException.AlreadyExists _) {
       return Volumes.open(files, null); // all of it but the volume was made
     } catch (IOException | RuntimeException e) {

@@ -22,15 +22,12 @@ import io.lumeo.pools.PoolAccess;
 import io.lumeo.rest.Events;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Tasks;
-import io.lumeo.rest.operations.AuditLogWriter;
-import io.lumeo.rest.operations.EventPublisher;
-import io.lumeo.rest.operations.ManagedSystems;
 import io.lumeo.rest.operations.Resources;
-import io.lumeo.rest.operations.ServedSystems;
 import io.lumeo.service.config.PoolConfiguration;
 import io.lumeo.service.local.ConfiguredHosts;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.service.mount.MountGuard;
+import io.lumeo.service.server.ManagedSystems;
+import io.lumeo.service.server.ServedSystems;
 import io.lumeo.state.Database;
 import java.io.Closeable;
 import java.io.IOException;
@@ -206,7 +203,7 @@ final class Operations implements Closeable {
     var state = agent.state();
     var clock = state.time();
     var managed = new ManagedSystems(agent, watch, new ConfigurationFolder(file));
-    var systems = new ServedSystems(Optional.of(managed), pool, poolState, MountGuard::new);
+    var systems = new ServedSystems(Optional.of(managed), pool, poolState);
     var told = state.configuration().get().server();
     http.events(events)
         .names(told.names())

@@ -7,13 +7,12 @@ import io.lumeo.http.Route;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.operations.Resources;
-import io.lumeo.rest.operations.ServedSystems;
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.client.ServedFrom;
 import io.lumeo.service.client.Token;
 import io.lumeo.service.config.PoolConfiguration;
-import io.lumeo.service.mount.MountGuard;
+import io.lumeo.service.server.ServedSystems;
 import io.lumeo.thin.PoolFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -155,7 +154,7 @@ public final class Server implements AutoCloseable {
     var systems =
         operations.isPresent()
             ? operations.get().attach(http, own, state)
-            : new ServedSystems(Optional.empty(), own, state, MountGuard::new);
+            : new ServedSystems(Optional.empty(), own, state);
     http.resources(Resources.ofStorage(systems, pool.map(ServedPool::volumes)));
     full.ifPresent(http::auditor);
     return http.start();

@@ -132,7 +132,7 @@ final class UpCommand implements Callable<Integer> {
   private ServerOptions options() throws IOException {
     return new ServerOptions(
         directory,
-        twoFiles.areGiven() ? twoFiles.files() : PoolFiles.in(directory),
+        twoFiles.paths().areGiven() ? twoFiles.paths().files() : PoolFiles.in(directory),
         format,
         firstVolume,
         firstVolumeSize.bytes(),

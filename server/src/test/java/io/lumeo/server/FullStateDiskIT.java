@@ -10,7 +10,6 @@ import io.lumeo.http.Caller;
 import io.lumeo.http.Role;
 import io.lumeo.nbd.NbdClient;
 import io.lumeo.rest.AuditEvent;
-import io.lumeo.rest.operations.AuditLogWriter;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.state.Database;
 import io.lumeo.testing.SmallDisk;

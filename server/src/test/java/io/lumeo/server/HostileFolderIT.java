@@ -9,10 +9,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.SystemOptions;
-import io.lumeo.cli.operations.LocalPoolAudit;
-import io.lumeo.cli.operations.SystemLocator;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.local.SystemLocator;
+import io.lumeo.service.pool.PoolAudit;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageSystem;
@@ -168,7 +168,7 @@ class HostileFolderIT {
       ok("snapshot hold data@monday --dir DIR");
       assertThat(run("snapshot restore data@monday --file f --dry-run --dir DIR").output())
           .contains("copy f to");
-      var located = new SystemLocator(ProcessEnvironment.real(), options).locate("");
+      var located = new SystemLocator(ProcessEnvironment.real(), options.selector()).locate("");
       system = located.configured().setup().system();
     }
     var data = system.inventory().volume("pool/data").orElseThrow();
@@ -221,7 +221,7 @@ class HostileFolderIT {
     var console =
         new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
 
-    new LocalPoolAudit(racing, console).begin(pool, "pool.repair").end(null, null);
+    new PoolAudit(racing, console::warn).begin(pool, "pool.repair").end(null, null);
 
     assertThat(file).exists();
     assertThat(pool.resolve("state/audit.jsonl")).hasContent(record);

@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
+import io.lumeo.service.local.SystemSelector;
 import java.nio.file.Path;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -24,16 +24,16 @@ public class ConfigurationOptions {
   /// Made by picocli, which then fills it.
   public ConfigurationOptions() {}
 
-  public Optional<Path> directory() {
-    return Optional.ofNullable(directory);
-  }
-
-  /// The configuration file, or null for the default.
-  public @Nullable Path configuration() {
-    return configuration;
-  }
-
   public Output output() {
     return output;
+  }
+
+  public SystemSelector selector() {
+    return SystemSelector.of(directory, configuration);
+  }
+
+  /// Overridden by options that include `--dry-run`.
+  public boolean isDryRun() {
+    return false;
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.service.Declined;
 import io.lumeo.storage.UrlCredentials;
 import java.io.BufferedReader;
 import java.io.FileDescriptor;

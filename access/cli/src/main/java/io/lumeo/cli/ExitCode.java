@@ -1,12 +1,15 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.service.HostResults;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 
@@ -62,6 +65,13 @@ public enum ExitCode {
       return WOULD_CHANGE.code;
     }
     return (codes.stream().anyMatch(ExitCode::isSuccess) ? HALF_DONE : FAILED).code;
+  }
+
+  /// The same for the answers of several hosts.
+  public static int overall(HostResults<?> results) {
+    var codes = new ArrayList<>(Collections.nCopies(results.answered(), OK.code));
+    results.failures().forEach(failure -> codes.add(of(failure).code));
+    return overall(codes);
   }
 
   /// Whether a code says that it was done, or would be.

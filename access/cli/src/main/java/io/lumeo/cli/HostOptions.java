@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import java.util.Optional;
+import io.lumeo.service.local.SystemSelector;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -20,11 +20,8 @@ public class HostOptions extends ConfigurationOptions {
   /// Made by picocli, which then fills it.
   public HostOptions() {}
 
-  public Optional<String> host() {
-    return Optional.ofNullable(host);
-  }
-
-  public boolean sudo() {
-    return sudo;
+  @Override
+  public SystemSelector selector() {
+    return super.selector().withHost(host, sudo);
   }
 }

@@ -1,6 +1,8 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.service.Declined;
+import io.lumeo.service.SizeChange;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Suggestions;
@@ -141,7 +143,7 @@ public final class Lumeo {
         .registerConverter(Address.class, Lumeo::address)
         .registerConverter(Duration.class, new DurationOption())
         .registerConverter(Size.class, new Size.Converter())
-        .registerConverter(SizeChange.class, new SizeChange.Converter())
+        .registerConverter(SizeChange.class, new SizeChangeOption())
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpWidth(USAGE_WIDTH)
         .setParameterExceptionHandler(lumeo.misused())

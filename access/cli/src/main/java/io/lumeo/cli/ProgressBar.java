@@ -1,12 +1,12 @@
 package io.lumeo.cli;
 
-import io.lumeo.storage.Progress;
+import io.lumeo.service.ProgressScope;
 import java.io.PrintWriter;
 import java.util.function.BooleanSupplier;
 
 /// A progress bar: one line on a terminal that fills as work goes on, and is gone when it is done.
 
-public final class ProgressBar implements Progress, AutoCloseable {
+public final class ProgressBar implements ProgressScope {
   private static final int WIDTH = 30;
 
   /// With it the line fits in 80 columns; one that wraps cannot be drawn over.
@@ -53,14 +53,6 @@ public final class ProgressBar implements Progress, AutoCloseable {
   @Override
   public boolean isCancelled() {
     return cancelled.getAsBoolean();
-  }
-
-  /// The same bar as the engine reports to it.
-  public io.lumeo.thin.Progress labelled(String label) {
-    return (done, total) -> {
-      report(label, done, total);
-      return !isCancelled();
-    };
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.block.StorageException;
-import io.lumeo.thin.PoolFiles;
+import io.lumeo.service.local.PoolPaths;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -33,34 +32,7 @@ public final class TwoFiles {
   /// Made by picocli, which then fills it.
   public TwoFiles() {}
 
-  /// Whether they name a pool at all.
-  public boolean areGiven() {
-    return metadata != null || data != null || catalogue != null;
-  }
-
-  /// The pool they name.
-  ///
-  /// @throws StorageException.InvalidArgument if one is missing
-  public PoolFiles files() throws StorageException {
-    if (metadata == null || data == null) {
-      throw new StorageException.InvalidArgument(
-          "a pool outside a directory is two files; give both --meta and --data");
-    }
-    var files = PoolFiles.of(metadata, data);
-    if (catalogue != null) {
-      return files.withCatalogue(catalogue);
-    }
-    if (files.isCatalogueVolatile()) {
-      throw new StorageException.InvalidArgument(
-          "names cannot be kept beside %s, which is gone after a restart; say where with --catalogue FILE"
-              .formatted(metadata));
-    }
-    return files;
-  }
-
-  /// As the user would write it to name the same pool again.
-  @Override
-  public String toString() {
-    return metadata + " and " + data;
+  public PoolPaths paths() {
+    return new PoolPaths(metadata, data, catalogue);
   }
 }

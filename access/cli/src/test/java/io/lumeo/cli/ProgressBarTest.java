@@ -23,10 +23,11 @@ class ProgressBarTest {
   @Test
   void onATerminalItFillsAndIsGoneInTheEnd() {
     try (var bar = bar(true)) {
-      assertThat(bar.labelled("checking").update(0, 4000)).isTrue();
-      bar.labelled("checking").update(1, 4000); // still 0 %: not drawn again
-      bar.labelled("checking").update(2000, 4000);
-      bar.labelled("checking").update(4000, 4000);
+      bar.report("checking", 0, 4000);
+      assertThat(bar.isCancelled()).isFalse();
+      bar.report("checking", 1, 4000); // still 0 %: not drawn again
+      bar.report("checking", 2000, 4000);
+      bar.report("checking", 4000, 4000);
     }
     assertThat(out).hasToString(line(0, 0) + line(15, 50) + line(30, 100) + CLEARED);
   }
@@ -34,8 +35,9 @@ class ProgressBarTest {
   @Test
   void elsewhereItIsSilent() {
     try (var bar = bar(false)) {
-      assertThat(bar.labelled("checking").update(1, 2)).isTrue();
-      bar.labelled("checking").update(2, 2);
+      bar.report("checking", 1, 2);
+      assertThat(bar.isCancelled()).isFalse();
+      bar.report("checking", 2, 2);
     }
     assertThat(out).hasToString("");
   }
@@ -49,8 +51,8 @@ class ProgressBarTest {
   @Test
   void whatIsNotKnownYetIsNothingAndWhatIsTooMuchIsAll() {
     try (var bar = bar(true)) {
-      bar.labelled("checking").update(0, 0);
-      bar.labelled("checking").update(7, 5);
+      bar.report("checking", 0, 0);
+      bar.report("checking", 7, 5);
     }
     assertThat(out).hasToString(line(0, 0) + line(30, 100) + CLEARED);
   }
@@ -59,7 +61,8 @@ class ProgressBarTest {
   void whoInterruptsTheWorkIsObeyed() {
     try (var bar = bar(false)) {
       Thread.currentThread().interrupt();
-      assertThat(bar.labelled("checking").update(1, 2)).isFalse();
+      bar.report("checking", 1, 2);
+      assertThat(bar.isCancelled()).isTrue();
     } finally {
       assertThat(Thread.interrupted()).isTrue();
     }

@@ -74,7 +74,7 @@ class SizeTest {
 
   @Test
   void aChangeIsAbsoluteOrRelative() throws Exception {
-    var convert = new SizeChange.Converter();
+    var convert = new SizeChangeOption();
 
     assertThat(convert.convert("5G").applyTo(1)).isEqualTo(5L << 30);
     assertThat(convert.convert("+1K").applyTo(1024)).isEqualTo(2048);

@@ -1,7 +1,6 @@
 package io.lumeo.rest;
 
 import io.lumeo.accounts.Accounts;
-import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.configuration.HostSettings;
@@ -11,8 +10,8 @@ import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.rest.operations.Resources;
-import io.lumeo.rest.operations.ServedSystems;
 import io.lumeo.service.client.Token;
+import io.lumeo.service.server.ServedSystems;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Json;
 import io.lumeo.testing.Timeouts;
@@ -110,9 +109,7 @@ final class Api implements AutoCloseable {
             new HostSettings("local", new HostSettings.LumeoPool(directory)),
             new PoolSystem("local", access, state, Clock.systemUTC(), new Random()),
             LocalCommands.direct());
-    var systems =
-        new ServedSystems(
-            Optional.empty(), Optional.of(host), state, _ -> (_, _) -> new AdmissionCheck.Open());
+    var systems = new ServedSystems(Optional.empty(), Optional.of(host), state);
     return http.pool(pool).resources(Resources.ofStorage(systems, Optional.of(pool)));
   }
 

@@ -11,11 +11,11 @@ import org.junit.jupiter.api.Test;
 class DriversTest {
   /// The drivers, and the class that chooses one for a configured system.
   private static final String DRIVERS =
-      "lvm\\..*|pools\\..*|rest.client.DirectoryPool|cli.operations.ConfiguredHosts";
+      "lvm\\..*|pools\\..*|service.client.DirectoryPool|service.local.ConfiguredHosts";
 
   /// What exists only for LVM or measures it: its tuning, its tools for block devices.
   private static final String LVM_VERBS =
-      "(tuning|benchmarks)\\..*|cli.operations.(AttachedVolume|ServedVolumes)";
+      "(tuning|benchmarks)\\..*|service.local.(AttachedVolume|ServedVolumes)";
 
   @Test
   void onlyItsOwnVerbsKnowTheLvmDriver() {
@@ -36,7 +36,7 @@ class DriversTest {
   void onlyItsOwnCommandsAndResourcesKnowTheCluster() {
     onlyKnownTo(
         "cluster\\..*",
-        "(cluster|cli.cluster|s3|fuse|server|benchmarks|simulation|testing)\\..*|rest.operations.(Cluster|ObjectStorage)Resources");
+        "(cluster|cli.cluster|service.cluster|s3|fuse|server|benchmarks|simulation|testing)\\..*|rest.operations.(Cluster|ObjectStorage)Resources");
   }
 
   @Test

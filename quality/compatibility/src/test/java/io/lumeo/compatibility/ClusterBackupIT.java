@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("backup")
 @Tag("docs")
 @Tag("cli")
+@Tag("service")
 @Tag("metadata")
 class ClusterBackupIT {
   @TempDir Path scratch;

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Nightly
 @Tag("docs")
 @Tag("cli")
+@Tag("service")
 @Tag("files")
 @Tag("erasure")
 class ClusterErasureIT {

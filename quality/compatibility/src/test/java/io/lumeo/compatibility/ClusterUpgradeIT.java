@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("network")
 @Tag("metadata")
 @Tag("cli")
+@Tag("service")
 class ClusterUpgradeIT {
   /// Between the steps of the client, which shares its processors with ten processes.
   private static final Duration PACE = Duration.ofMillis(50);

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// manage the guest, all others are run in it. A page's `yaml` is the configuration.
 @Order(2)
 @Tag("cli")
+@Tag("service")
 class EveryCommandAboutHostsIT {
   private static final Path MANUAL =
       Path.of(System.getProperty("lumeo.root"), "docs", "manual").toAbsolutePath();

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Order(6)
 @Tag("docs")
 @Tag("cli")
+@Tag("service")
 @Tag("configuration")
 @Tag("audit")
 class EveryCommandInTheDocsIT {

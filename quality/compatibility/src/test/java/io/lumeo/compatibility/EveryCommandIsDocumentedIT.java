@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 /// the command has is taken from its own help.
 @Tag("docs")
 @Tag("cli")
+@Tag("service")
 class EveryCommandIsDocumentedIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Pools on a disk that is too small or has become full: a small tmpfs. One line, exit code 12, and
 /// nothing left behind. Needs root.
 @Tag("cli")
+@Tag("service")
 class FullDiskIT {
   private static final int MIB = 1 << 20;
   private static final int OUT_OF_SPACE = 12;

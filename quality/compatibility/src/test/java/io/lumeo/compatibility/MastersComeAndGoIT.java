@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("consensus")
 @Tag("master")
 @Tag("cli")
+@Tag("service")
 class MastersComeAndGoIT {
   private static final int BYTES = 4096;
 

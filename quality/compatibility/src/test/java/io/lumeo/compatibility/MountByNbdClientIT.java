@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 /// `lumeo volume mount` where the kernel has nbd devices: server, commands and nbd-client all run
 /// in a kernel of their own.
 @Tag("cli")
+@Tag("service")
 class MountByNbdClientIT {
   private KernelRig guest;
 

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// `lumeo volume mount` on this machine, by nbdfuse and a loop device. Needs root and `/dev/fuse`.
 @Tag("cli")
+@Tag("service")
 class MountIT {
   private static final int STRANGER = 54321;
 

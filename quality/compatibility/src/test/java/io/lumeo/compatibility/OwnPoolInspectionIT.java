@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Snapshots of a Lumeo pool are looked into by the real kernel, on a bad day. Needs root and
 /// `/dev/fuse`.
 @Tag("cli")
+@Tag("service")
 class OwnPoolInspectionIT {
   /// Tells our loop device from those of other tests, and of earlier runs.
   private final long oddSectors = 37 * 2048 + 8 * (1 + new Random().nextLong(20_000));

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The commands on a terminal, which `script` plays, and without one.
 @Tag("cli")
+@Tag("service")
 class TerminalIT {
   @TempDir Path scratch;
 

@@ -1,19 +1,16 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.cli.storage.StorageSystems;
-import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.http.Role;
 import io.lumeo.s3.AccessKeyView;
-import io.lumeo.s3.AccessKeys;
+import io.lumeo.service.cluster.AccessKeyService;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -30,25 +27,23 @@ public final class AccessKeyCommands {
           Column.text("NAME", AccessKeyView::name),
           Column.text("ID", AccessKeyView::id),
           Column.text("ROLE", key -> Records.word(key.role())),
-          Column.text("FOR", key -> reach(key.prefixes())),
+          Column.text("FOR", key -> AccessKeyService.reach(key.prefixes())),
           Column.text("CREATED", AccessKeyView::createdAt),
           Column.text("EXPIRES", AccessKeyView::expiresAt),
           Column.text("SUSPENDED", key -> key.suspended() ? "yes" : "no"));
 
-  private final StorageSystems systems;
-  private final Console console;
+  private final CliSession session;
 
-  private AccessKeyCommands(StorageSystems systems, Console console) {
-    this.systems = systems;
-    this.console = console;
+  private AccessKeyCommands(CliSession session) {
+    this.session = session;
   }
 
   /// The entry of the group.
-  public static Entry entry(StorageSystems systems, Console console) {
+  public static Entry entry(CliSession session) {
     return new Entry(
         "access-key",
         "Make and revoke the keys with which programs use a cluster over S3.",
-        () -> new AccessKeyCommands(systems, console));
+        () -> new AccessKeyCommands(session));
   }
 
   @Command(
@@ -76,14 +71,8 @@ public final class AccessKeyCommands {
           @Nullable Duration validFor)
       throws StorageFailure, IOException {
     var limits = Objects.requireNonNullElse(only, List.<String>of());
-    var cluster = ChosenCluster.of(options, systems, console);
     var issued =
-        cluster.change(
-            "key.create",
-            "keys/" + name,
-            "make the access key %s, as %s of %s"
-                .formatted(name, Records.word(role), reach(limits)),
-            () -> with(cluster, "make the key", keys -> keys.create(name, role, limits, validFor)));
+        new AccessKeyService(options.cluster(session, false)).create(name, role, limits, validFor);
     var printer = printer(options);
     printer.document(
         issued,
@@ -95,8 +84,7 @@ public final class AccessKeyCommands {
 
   @Command(name = "list", description = "Lists the keys, without their secrets.")
   void list(@Mixin ClusterOptions options) throws StorageFailure, IOException {
-    var cluster = ChosenCluster.of(options, systems, console);
-    printer(options).list(with(cluster, "list the keys", AccessKeys::list), COLUMNS);
+    printer(options).list(new AccessKeyService(options.cluster(session, false)).list(), COLUMNS);
   }
 
   @Command(
@@ -109,20 +97,7 @@ public final class AccessKeyCommands {
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "KEY", description = "Its name or id.") String name)
       throws StorageFailure, IOException {
-    var cluster = ChosenCluster.of(options, systems, console);
-    var key = with(cluster, "confirm the key", keys -> keys.named(name));
-    cluster.change(
-        "key.confirm",
-        "keys/" + key.name(),
-        "confirm the access key %s, %s".formatted(key.name(), key.id()),
-        () ->
-            with(
-                cluster,
-                "confirm the key",
-                keys -> {
-                  keys.confirm(key);
-                  return key;
-                }));
+    var key = new AccessKeyService(options.cluster(session, false)).confirm(name);
     printer(options).done("key '%s' confirmed".formatted(key.name()), key);
   }
 
@@ -137,44 +112,11 @@ public final class AccessKeyCommands {
               description = "Do it without asking.")
           boolean yes)
       throws StorageFailure, IOException {
-    var cluster = ChosenCluster.of(options, systems, console);
-    var key = with(cluster, "revoke the key", keys -> keys.named(name));
-    console.requireConsent(yes, "whoever uses the key '%s' is locked out".formatted(key.name()));
-    cluster.change(
-        "key.delete",
-        "keys/" + key.name(),
-        "revoke the access key %s, %s".formatted(key.name(), key.id()),
-        () ->
-            with(
-                cluster,
-                "revoke the key",
-                keys -> {
-                  keys.revoke(key);
-                  return key;
-                }));
+    var key = new AccessKeyService(options.cluster(session, yes)).revoke(name);
     printer(options).done("key '%s' revoked".formatted(key.name()), key);
   }
 
-  private interface Work<T> {
-    T with(AccessKeys keys) throws IOException;
-  }
-
-  private static <T> T with(ChosenCluster cluster, String what, Work<T> work)
-      throws StorageFailure {
-    try {
-      return cluster
-          .administration()
-          .withFiles(what, files -> work.with(new AccessKeys(files, InstantSource.system())));
-    } catch (IOException e) {
-      throw ClusterAdministration.failure(what, e);
-    }
-  }
-
-  private static String reach(List<String> prefixes) {
-    return prefixes.isEmpty() ? "all buckets" : String.join(" ", prefixes);
-  }
-
   private Printer printer(ClusterOptions options) {
-    return options.output().to(console);
+    return session.printer(options);
   }
 }

@@ -1,30 +1,25 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.ProgressBar;
-import io.lumeo.cli.storage.StorageSystems;
-import io.lumeo.cluster.driver.ClusterAdministration;
-import io.lumeo.cluster.files.ClusterFiles;
-import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.files.Flaw;
-import io.lumeo.cluster.protocol.FileQuery.Scope;
-import io.lumeo.cluster.protocol.FolderRule;
-import io.lumeo.fuse.FolderMount;
-import io.lumeo.service.StopSignal;
-import io.lumeo.storage.Progress;
+import io.lumeo.service.cluster.FileDescriptions;
+import io.lumeo.service.cluster.FileService;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
 
 /// `lumeo client`: the files of a cluster.
 @Command(name = "client", synopsisSubcommandLabel = "COMMAND")
@@ -32,33 +27,25 @@ public final class ClientCommands {
   private static final String FILE = "Its id, or its path. A path of digits is written /2024.";
   private static final String YES = "Do it without asking.";
 
-  private final StorageSystems systems;
-  private final Console console;
-  private final StopSignal stop;
+  private final CliSession session;
 
-  private ClientCommands(StorageSystems systems, Console console, StopSignal stop) {
-    this.systems = systems;
-    this.console = console;
-    this.stop = stop;
+  private ClientCommands(CliSession session) {
+    this.session = session;
   }
 
   /// The entry of the group.
-  public static List<Entry> entries(StorageSystems systems, Console console, StopSignal stop) {
+  public static List<Entry> entries(CliSession session) {
     return List.of(
         new Entry(
             "client",
             "Upload, download, list, delete, verify and mount the files of a cluster.",
-            () -> new ClientCommands(systems, console, stop)));
+            () -> new ClientCommands(session)));
   }
 
   @Command(name = "status", description = "Shows the cluster's health, and its files in figures.")
   void status(@Mixin ClusterOptions options) throws StorageFailure, IOException {
-    var administration = cluster(options).administration();
-    var cluster = administration.status();
-    var files =
-        cluster.stale() ? null : administration.withFiles("count the files", ClusterFiles::totals);
-    var status = new FileText.Status(cluster.health(), cluster.healthReason(), files);
-    var printer = options.output().to(console);
+    var status = files(options, false).status();
+    var printer = session.printer(options);
     printer.document(status, () -> FileText.status(status, printer));
   }
 
@@ -92,20 +79,8 @@ public final class ClientCommands {
           boolean yes)
       throws StorageFailure, IOException {
     var given = Objects.requireNonNullElse(metadata, Map.<String, String>of());
-    var file =
-        withFiles(
-            options,
-            "upload " + source,
-            files -> {
-              var path = FileNames.target(files, source, target);
-              var precondition = new FileChanges(files, console, options, yes).mayReplace(path);
-              try (var transfer = transfer(options, files)) {
-                return resumable
-                    ? transfer.uploadInParts(source, path, given, precondition)
-                    : transfer.upload(source, path, given, precondition);
-              }
-            });
-    options.output().to(console).done(Long.toString(file.id()), file);
+    var file = files(options, yes).upload(source, target, given, resumable);
+    session.printer(options).done(Long.toString(file.id()), file);
   }
 
   @Command(
@@ -120,7 +95,7 @@ public final class ClientCommands {
               arity = "0..1",
               paramLabel = "TARGET",
               defaultValue = ".",
-              converter = FileNames.LocalTarget.class,
+              converter = LocalTarget.class,
               description = "A file or folder here, or - for the output (default: this folder).")
           Path target,
       @Option(
@@ -128,43 +103,18 @@ public final class ClientCommands {
               description = "Overwrite the target without asking.")
           boolean yes)
       throws StorageFailure, IOException {
-    boolean piped = target.toString().equals("-");
-    var file =
-        withFiles(
-            options,
-            "download " + name,
-            files -> {
-              FileNames.requireNoFolder(
-                  files,
-                  name,
-                  Scope.CURRENT,
-                  it ->
-                      "name one of its files, or copy all from a mount: "
-                          + options.command("client", "mount", "DIR", it));
-              var found = FileNames.file(files, name);
-              if (piped) {
-                files.read(found, 0, found.sizeBytes()).transferTo(console.bytes());
-                console.bytes().flush();
-                return found;
-              }
-              var local = FileNames.local(found, target);
-              if (FileNames.holdsData(local)) {
-                console.requireConsent(yes, local + " will be overwritten");
-              }
-              try (var transfer = transfer(options, files)) {
-                transfer.download(found, local);
-              }
-              return found;
-            });
-    if (!piped) {
-      options.output().to(console).done("downloaded " + FileText.of(file), file);
+    if (target.toString().equals("-")) {
+      files(options, yes).download(name, session.console().bytes());
+      return;
     }
+    var file = files(options, yes).download(name, target);
+    session.printer(options).done("downloaded " + FileDescriptions.of(file), file);
   }
 
   @Command(name = "list", description = "Lists the files and folders whose paths begin alike.")
   void list(@Mixin FileListOptions options) throws StorageFailure, IOException {
-    var rows = options.rows(cluster(options).administration(), console);
-    options.output().to(console).list(rows, FileText.ROWS);
+    var rows = files(options, false).list(options.listing());
+    session.printer(options).list(rows, FileText.ROWS);
   }
 
   @Command(
@@ -187,12 +137,7 @@ public final class ClientCommands {
               description = YES)
           boolean yes)
       throws StorageFailure, IOException {
-    change(
-        options,
-        "file.delete",
-        "delete " + name,
-        yes,
-        (changes, bar) -> changes.delete(name, now, recursive, bar));
+    print(options, files(options, yes).delete(name, now, recursive));
   }
 
   @Command(
@@ -210,12 +155,7 @@ public final class ClientCommands {
               description = "Replace a file without asking, if no rule keeps its versions.")
           boolean yes)
       throws StorageFailure, IOException {
-    change(
-        options,
-        "file.restore",
-        "restore " + name,
-        yes,
-        (changes, bar) -> changes.restore(name, recursive, bar));
+    print(options, files(options, yes).restore(name, recursive));
   }
 
   @Command(name = "abort", description = "Drops a resumable upload and its parts.")
@@ -223,7 +163,7 @@ public final class ClientCommands {
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "ID", description = "As 'list --uploads' shows it.") long id)
       throws StorageFailure, IOException {
-    change(options, "file.abort", "abort upload " + id, false, (changes, _) -> changes.abort(id));
+    print(options, files(options, false).abort(id));
   }
 
   @Command(
@@ -236,31 +176,8 @@ public final class ClientCommands {
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "FILE", description = FILE) String name)
       throws StorageFailure, IOException {
-    var verified =
-        withFiles(
-            options,
-            "verify " + name,
-            files -> {
-              FileNames.requireNoFolder(
-                  files,
-                  name,
-                  Scope.CURRENT,
-                  it ->
-                      "'lumeo cluster scrub' checks all disks, or name one of its files: "
-                          + options.command("client", "list", "-r", it));
-              var file = FileNames.file(files, name);
-              try (var bar = bar(options)) {
-                var flaws = files.verify(file, done -> bar.report(name, done, file.sizeBytes()));
-                var mending =
-                    files.mend(file, flaws, (done, all) -> bar.report("mending", done, all));
-                var notMended =
-                    mending.failures().entrySet().stream()
-                        .map(it -> new FileText.NotMended(it.getKey(), it.getValue()))
-                        .toList();
-                return new FileText.Verified(file, flaws, mending.gone(), notMended);
-              }
-            });
-    var printer = options.output().to(console);
+    var verified = files(options, false).verify(name);
+    var printer = session.printer(options);
     printer.document(verified, () -> FileText.verified(verified, printer));
     if (verified.flaws().stream().anyMatch(Flaw::damaged)) {
       return ExitCode.DAMAGED.code();
@@ -288,19 +205,15 @@ public final class ClientCommands {
       @Option(names = "--read-only", description = "Let nothing be changed through it.")
           boolean readOnly)
       throws StorageFailure, IOException {
-    var prefix = FileNames.asFolder(shown);
-    withFiles(
-        options,
-        "mount the files",
-        files -> {
-          stop.arm();
-          try (var mount = FolderMount.open(files, prefix, folder, readOnly, console::warn)) {
-            var sentence = "mounted /%s at %s; Ctrl-C unmounts it".formatted(prefix, folder);
-            options.output().to(console).done(sentence, new Mounted(prefix, folder.toString()));
-            serveUntilStopped(mount);
-          }
-          return folder;
-        });
+    files(options, false)
+        .mount(
+            folder,
+            shown,
+            readOnly,
+            prefix -> {
+              var sentence = "mounted /%s at %s; Ctrl-C unmounts it".formatted(prefix, folder);
+              session.printer(options).done(sentence, new Mounted(prefix, folder.toString()));
+            });
   }
 
   /// What `mount` prints for programs.
@@ -308,8 +221,8 @@ public final class ClientCommands {
 
   @Command(name = "rules", description = "Lists how the files of each folder are kept.")
   void rules(@Mixin ClusterOptions options) throws StorageFailure, IOException {
-    var rules = withFiles(options, "list the rules", ClusterFiles::rules);
-    options.output().to(console).list(rules, FileText.RULES);
+    var rules = files(options, false).rules();
+    session.printer(options).list(rules, FileText.RULES);
   }
 
   @Command(
@@ -325,96 +238,36 @@ public final class ClientCommands {
               description = YES)
           boolean yes)
       throws StorageFailure, IOException {
-    var made =
-        change(options, "file.rule", options.what(), yes, (changes, _) -> changes.rule(options));
-    if (made instanceof FolderRule rule && rule.redundancy().coding() != null) {
-      cluster(options)
-          .administration()
-          .shortage(rule.redundancy().coding())
-          .ifPresent(console::warn);
-    }
+    print(options, files(options, yes).rule(options.request()));
   }
 
   @Command(
       name = "gc",
       description = "Frees the space of deleted files now, as the cluster does by itself in time.")
   void gc(@Mixin ClusterOptions options) throws StorageFailure, IOException {
-    var totals =
-        withFiles(
-            options,
-            "collect garbage",
-            files -> {
-              try (var bar = bar(options)) {
-                return files.collect((done, total) -> bar.report("compacting", done, total));
-              }
-            });
-    options.output().to(console).done(FileText.segments(totals), totals);
+    var totals = files(options, false).collectGarbage();
+    session.printer(options).done(FileText.segments(totals), totals);
   }
 
-  /// Looks at what a change would lose, and asks.
-  private interface Preparation {
-    FileChanges.Agreed of(FileChanges changes, Progress progress) throws IOException;
-  }
-
-  private Record change(
-      ClusterOptions options, String verb, String what, boolean yes, Preparation preparation)
-      throws StorageFailure, IOException {
-    var cluster = cluster(options);
-    var outcome =
-        cluster
-            .administration()
-            .withFiles(
-                what,
-                files -> {
-                  try (var bar = bar(options)) {
-                    var agreed = preparation.of(new FileChanges(files, console, options, yes), bar);
-                    return cluster.change(verb, "files", what, () -> make(what, agreed));
-                  }
-                });
-    options.output().to(console).done(outcome.sentence(), outcome.result());
-    return outcome.result();
-  }
-
-  private static FileChanges.Outcome make(String what, FileChanges.Agreed change)
-      throws StorageFailure {
-    try {
-      return change.make();
-    } catch (IOException e) {
-      throw ClusterAdministration.failure(what, e);
+  /// The target of a download. A [Path] forgets the slash at its end, which says that a folder is
+  /// meant.
+  static final class LocalTarget implements ITypeConverter<Path> {
+    @Override
+    public Path convert(String text) {
+      var target = Path.of(text);
+      if (text.endsWith("/") && !Files.isDirectory(target)) {
+        throw new TypeConversionException("there is no folder " + text + " here; make it first");
+      }
+      return target;
     }
   }
 
-  private <T> T withFiles(
-      ClusterOptions options, String what, ClusterAdministration.FileWork<T> work)
+  private FileService files(ClusterOptions options, boolean yes)
       throws StorageFailure, IOException {
-    return cluster(options).administration().withFiles(what, work);
+    return new FileService(options.cluster(session, yes));
   }
 
-  private void serveUntilStopped(FolderMount mount) throws IOException {
-    var watcher =
-        Thread.ofVirtual()
-            .start(() -> {
-              stop.await();
-              if (stop.isAsked()) {
-                mount.stop();
-              }
-            });
-    try {
-      mount.serve();
-    } finally {
-      watcher.interrupt();
-    }
-  }
-
-  private Transfer transfer(ClusterOptions options, FileStore files) {
-    return new Transfer(files, bar(options), stop);
-  }
-
-  private ProgressBar bar(ClusterOptions options) {
-    return new ProgressBar(console.err(), options.output().isWatched(console));
-  }
-
-  private ChosenCluster cluster(ClusterOptions options) throws StorageFailure, IOException {
-    return ChosenCluster.of(options, systems, console);
+  private void print(ClusterOptions options, FileService.Outcome outcome) {
+    session.printer(options).done(outcome.sentence(), outcome.result());
   }
 }

@@ -1,31 +1,21 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.Printer;
-import io.lumeo.cli.ProgressBar;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.storage.StorageSystems;
-import io.lumeo.cluster.backup.BackupKind;
-import io.lumeo.cluster.backup.BackupPlace;
-import io.lumeo.cluster.backup.BackupSummary;
-import io.lumeo.cluster.files.FileRecovery;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.RestoreReport;
+import io.lumeo.service.cluster.ChosenCluster;
+import io.lumeo.service.cluster.ClusterRecoveryService;
+import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.storage.Address;
-import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Units;
-import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,25 +28,19 @@ import picocli.CommandLine.Parameters;
 public final class ClusterCommands {
   private static final String DATANODE = "The name of a datanode.";
 
-  private final StorageSystems systems;
-  private final Console console;
-  private final Function<String, Optional<String>> environment;
+  private final CliSession session;
 
-  private ClusterCommands(
-      StorageSystems systems, Console console, Function<String, Optional<String>> environment) {
-    this.environment = environment;
-    this.systems = systems;
-    this.console = console;
+  private ClusterCommands(CliSession session) {
+    this.session = session;
   }
 
   /// The entry of the group, with its administrative commands.
-  public static List<Entry> entries(
-      StorageSystems systems, Console console, Function<String, Optional<String>> environment) {
+  public static List<Entry> entries(CliSession session) {
     return List.of(
         new Entry(
             "cluster",
             "Run and look after a cluster, whose volumes survive their machines.",
-            () -> new ClusterCommands(systems, console, environment)));
+            () -> new ClusterCommands(session)));
   }
 
   /// The roles that a token can be for.
@@ -84,16 +68,16 @@ public final class ClusterCommands {
       description =
           "Shows the cluster's health, space and nodes, what is being healed, and what needs you.")
   void status(@Mixin ClusterOptions options) throws StorageFailure, IOException {
-    var status = cluster(options).administration().status();
+    var status = cluster(options).status();
     var printer = printer(options);
     printer.document(status, () -> ClusterText.status(status, printer));
   }
 
   @Command(name = "nodes", description = "Lists the masters, datanodes and gateways.")
   void nodes(@Mixin ClusterOptions options) throws StorageFailure, IOException {
-    var status = cluster(options).administration().status();
+    var status = cluster(options).status();
     if (status.stale()) {
-      console.warn(status.healthReason());
+      session.console().warn(status.healthReason());
     }
     printer(options).list(status.nodes(), ClusterText.NODES);
   }
@@ -108,9 +92,8 @@ public final class ClusterCommands {
               description = "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT].")
           Address volume)
       throws StorageFailure, IOException {
-    var cluster = ChosenCluster.of(options, volume, systems, console);
-    var uuid = cluster.names().volumeOrSnapshot(volume.path()).uuid();
-    printer(options).list(cluster.administration().extents(uuid), ClusterText.EXTENTS);
+    var cluster = new ClusterService(options.cluster(session, false, volume));
+    printer(options).list(cluster.extents(volume.path()), ClusterText.EXTENTS);
   }
 
   @Command(
@@ -135,40 +118,16 @@ public final class ClusterCommands {
               description = "Do it without asking.")
           boolean yes)
       throws StorageFailure, IOException {
-    var cluster = ChosenCluster.of(options, volume, systems, console);
-    // Not by a time: a script that runs twice must not hit another snapshot.
-    var uuid = new NameResolver(cluster.system().outline()).volumeOrSnapshot(volume.path()).uuid();
-    var lost = cluster.administration().unreadable(uuid);
-    if (lost.isEmpty()) {
-      printer(options)
-          .done("every extent of %s has a replica; nothing is changed".formatted(volume), lost);
-      return;
-    }
-    var what =
-        "%d extents of %s %s"
-            .formatted(
-                lost.size(),
-                volume,
-                discard
-                    ? "are lost for good, and read as zeroes"
-                    : "cannot be used until a replica is back");
-    var nodes =
-        lost.stream().flatMap(extent -> extent.located().stream()).distinct().sorted().toList();
-    console.requireConsent(
-        yes,
-        "%s; %s must be stopped or have lost them, not just be cut off"
-            .formatted(what, String.join(", ", nodes)));
-    cluster.change(
-        "cluster.salvage",
-        "volumes/" + uuid,
-        what,
-        () -> cluster.administration().salvage(uuid, lost, discard));
+    var done =
+        new ClusterRecoveryService(options.cluster(session, yes, volume)).salvage(volume, discard);
     var printer = printer(options);
     printer.document(
-        lost,
+        done.extents(),
         () -> {
-          printer.list(lost, ClusterText.EXTENTS);
-          printer.done(what, lost);
+          if (!done.extents().isEmpty()) {
+            printer.table(done.extents(), ClusterText.EXTENTS);
+          }
+          printer.line(done.summary());
         });
   }
 
@@ -187,12 +146,7 @@ public final class ClusterCommands {
           Duration validFor)
       throws StorageFailure, IOException {
     var cluster = cluster(options);
-    var token =
-        cluster.change(
-            "cluster.token",
-            "cluster",
-            "make a token for one " + Records.word(role),
-            () -> cluster.administration().newToken(Peer.Role.valueOf(role.name()), validFor));
+    var token = cluster.newToken(Peer.Role.valueOf(role.name()), validFor);
     printer(options).done(token, new Token(token, role, validFor.toSeconds()));
   }
 
@@ -258,19 +212,8 @@ public final class ClusterCommands {
       return;
     }
     var cluster = cluster(options);
-    var words =
-        limit.bytes() == 0
-            ? "repair has no limit"
-            : "repair is limited to %s a second for each datanode"
-                .formatted(Words.bytes(limit.bytes()));
     printer(options)
-        .done(
-            words,
-            cluster.change(
-                "cluster.change",
-                "cluster",
-                words,
-                () -> cluster.administration().limitRepair(limit.bytes())));
+        .done(ClusterService.describeLimit(limit.bytes()), cluster.limitRepair(limit.bytes()));
   }
 
   @Command(
@@ -293,7 +236,7 @@ public final class ClusterCommands {
       name = "scan",
       description = "Counts the space of all volumes now, as the masters do every few seconds.")
   void scan(@Mixin ClusterOptions options) throws StorageFailure, IOException {
-    var space = cluster(options).administration().scan().space();
+    var space = cluster(options).scan().space();
     printer(options).done(ClusterText.space(space), space);
   }
 
@@ -309,16 +252,13 @@ public final class ClusterCommands {
       @Parameters(paramLabel = "NODE", description = "The datanode.") String node)
       throws StorageFailure, IOException {
     var cluster = cluster(options);
-    var disks =
-        cluster.change(
-            "node.add-disks",
-            "nodes/" + node,
-            "add disks to " + node,
-            () -> cluster.administration().addDisks(node));
+    var disks = cluster.addDisks(node);
     if (!disks.changed().isEmpty()) {
-      console.warn(
-          "what the file changes of %s holds from the next start of %s on"
-              .formatted(String.join(", ", disks.changed()), node));
+      session
+          .console()
+          .warn(
+              "what the file changes of %s holds from the next start of %s on"
+                  .formatted(String.join(", ", disks.changed()), node));
     }
     var news = new ArrayList<String>();
     if (!disks.added().isEmpty()) {
@@ -348,12 +288,7 @@ public final class ClusterCommands {
           String raftAddress)
       throws StorageFailure, IOException {
     var cluster = cluster(options);
-    var added =
-        cluster.change(
-            "node.create",
-            "nodes/" + node,
-            "add the master " + node,
-            () -> cluster.administration().addMaster(node, address, raftAddress));
+    var added = cluster.addMaster(node, address, raftAddress);
     printer(options).done(node + " is a master", added);
   }
 
@@ -371,18 +306,7 @@ public final class ClusterCommands {
               description = "Do it without asking.")
           boolean yes)
       throws StorageFailure, IOException {
-    var cluster = cluster(options);
-    int extents = Objects.requireNonNullElse(cluster.administration().node(node).extents(), 0);
-    console.requireConsent(
-        yes,
-        node
-            + " leaves the cluster"
-            + (extents == 0 ? "" : ", and its %d replicas are lost".formatted(extents)));
-    cluster.change(
-        "node.delete",
-        "nodes/" + node,
-        "remove " + node,
-        () -> cluster.administration().remove(node));
+    new ClusterService(options.cluster(session, yes)).remove(node);
     printer(options).done(node + " is removed", new Removed(node));
   }
 
@@ -405,19 +329,12 @@ public final class ClusterCommands {
               description = "Do it without asking.")
           boolean yes)
       throws StorageFailure, IOException {
-    var cluster = cluster(options);
-    var whose = "the certificate of %s %s".formatted(Records.word(role), name);
-    console.requireConsent(yes, whose + " is refused from now on");
-    var revoked =
-        cluster.change(
-            "cluster.revoke",
-            "cluster",
-            "revoke " + whose,
-            () -> {
-              cluster.administration().revoke(new Peer(Peer.Role.valueOf(role.name()), name));
-              return new Revoked(name, role);
-            });
-    printer(options).done(whose + " is revoked", revoked);
+    new ClusterService(options.cluster(session, yes))
+        .revoke(new Peer(Peer.Role.valueOf(role.name()), name));
+    printer(options)
+        .done(
+            "the certificate of %s %s is revoked".formatted(Records.word(role), name),
+            new Revoked(name, role));
   }
 
   @Command(
@@ -440,26 +357,13 @@ public final class ClusterCommands {
               description = "Then delete the backups of this kind there that are older: 30d.")
           @Nullable Duration keep)
       throws StorageFailure, IOException {
-    var cluster = cluster(options);
-    var kind = data ? BackupKind.DATA : BackupKind.METADATA;
-    try (var place = BackupPlace.of(where, environment)) {
-      var expiry = keep == null ? "" : ", and delete those older than " + Units.text(keep);
-      BackupSummary taken;
-      try (var bar = new ProgressBar(console.err(), options.output().isWatched(console))) {
-        taken =
-            cluster.change(
-                "cluster.backup",
-                "cluster",
-                "take a backup into " + place + expiry,
-                () -> cluster.administration().backUp(place, kind, bar));
-      }
-      printer(options).done(taken.path(), taken);
-      if (keep != null) {
-        try (var bar = new ProgressBar(console.err(), options.output().isWatched(console))) {
-          place.expire(kind, taken.takenAt().minus(keep), bar);
-        }
-      }
-    }
+    recovery(options, false)
+        .backUp(
+            where,
+            session.environment().variables(),
+            data,
+            keep,
+            taken -> printer(options).done(taken.path(), taken));
   }
 
   @Command(
@@ -481,24 +385,14 @@ public final class ClusterCommands {
               description = "Do it without asking.")
           boolean yes)
       throws StorageFailure, IOException {
-    var cluster = cluster(options);
+    var cluster = recovery(options, yes);
     var leftOut = without == null ? List.<String>of() : without;
     if (!leftOut.isEmpty()) {
-      var names = String.join(", ", leftOut);
-      console.requireConsent(
-          yes,
-          "what only %s holds is left out, and volumes may silently have older data instead"
-              .formatted(names));
-      cluster.change(
-          "cluster.restore",
-          "cluster",
-          "restore without " + names,
-          () -> cluster.administration().restore(leftOut));
+      cluster.restoreWithout(leftOut);
     }
     var printer = printer(options);
     var report =
-        new Waiting(options, printer)
-            .until(() -> cluster.administration().restore(leftOut), RestoreText::left);
+        new Waiting(options, printer).until(() -> cluster.restore(leftOut), RestoreText::left);
     printer.document(report, () -> RestoreText.print(report, printer));
   }
 
@@ -522,18 +416,9 @@ public final class ClusterCommands {
           "%s and %s name different systems; both must be in one cluster"
               .formatted(volume.quoted(), named.quoted()));
     }
-    var cluster = ChosenCluster.of(options, named, systems, console);
+    var cluster = new ClusterRecoveryService(options.cluster(session, false, named));
     var name = volume.path();
-    var base =
-        over == null
-            ? null
-            : new NameResolver(cluster.system().outline()).volumeOrSnapshot(over.path()).uuid();
-    var uuid =
-        cluster.change(
-            "cluster.adopt",
-            "cluster",
-            "make the volume %s of %s".formatted(name, found),
-            () -> cluster.administration().adopt(found, name, base));
+    var uuid = cluster.adopt(found, name, over == null ? null : over.path());
     printer(options)
         .done("volume '%s' is made of %s".formatted(name, found), new Adopted(name, uuid));
   }
@@ -570,23 +455,9 @@ public final class ClusterCommands {
               description = "Do it without asking.")
           boolean yes)
       throws StorageFailure, IOException {
-    var cluster = cluster(options);
-    if (inPlace && !dryRun) {
-      console.requireConsent(yes, "files of the backup are replaced by what was uploaded since");
-    }
-    var order = new FileRecovery.Order(folder.replaceFirst("/?$", "/"), inPlace, dryRun);
-    FileRecovery.Result result;
-    try (var bar = new ProgressBar(console.err(), options.output().isWatched(console))) {
-      var administration = cluster.administration();
-      result =
-          dryRun
-              ? administration.recoverFiles(order, bar)
-              : cluster.change(
-                  "cluster.recover-files",
-                  "cluster",
-                  "recover files " + (inPlace ? "in place" : "into " + order.folder()),
-                  () -> administration.recoverFiles(order, bar));
-    }
+    var context = session.context(options.selector(), options.output(), dryRun, yes);
+    var cluster = new ClusterRecoveryService(ChosenCluster.of(context, options.credentials));
+    var result = cluster.recoverFiles(folder, inPlace);
     var printer = printer(options);
     printer.document(result, () -> RecoveryText.print(result, dryRun, printer));
     if (!result.isComplete()) {
@@ -594,13 +465,7 @@ public final class ClusterCommands {
           "not all files can be recovered, and the segments are kept; start all datanodes and repeat, or give them up with 'lumeo cluster discard'");
     }
     if (discard && !dryRun && !result.segments().isEmpty()) {
-      console.requireConsent(
-          yes,
-          "%d segments are given up, with all that was not recovered from them"
-              .formatted(result.segments().size()));
-      for (var segment : result.segments()) {
-        discard(cluster, segment);
-      }
+      cluster.discardSegments(result);
     }
   }
 
@@ -617,23 +482,7 @@ public final class ClusterCommands {
               description = "Do it without asking.")
           boolean yes)
       throws StorageFailure, IOException {
-    var cluster = cluster(options);
-    console.requireConsent(
-        yes, RestoreText.loss(cluster.administration().restore(List.of()), found));
-    printer(options).done(found + " is discarded", discard(cluster, found));
-  }
-
-  private static RestoreReport discard(ChosenCluster cluster, String found)
-      throws StorageFailure, IOException {
-    return cluster.change(
-        "cluster.discard",
-        "cluster",
-        "discard " + found,
-        () -> cluster.administration().discard(found));
-  }
-
-  private ChosenCluster cluster(ClusterOptions options) throws StorageFailure, IOException {
-    return ChosenCluster.of(options, systems, console);
+    printer(options).done(found + " is discarded", recovery(options, yes).discard(found));
   }
 
   private NodeChanges changes(WaitOptions options) throws StorageFailure, IOException {
@@ -641,6 +490,15 @@ public final class ClusterCommands {
   }
 
   private Printer printer(ClusterOptions options) {
-    return options.output().to(console);
+    return session.printer(options);
+  }
+
+  private ClusterService cluster(ClusterOptions options) throws StorageFailure, IOException {
+    return new ClusterService(options.cluster(session, false));
+  }
+
+  private ClusterRecoveryService recovery(ClusterOptions options, boolean yes)
+      throws StorageFailure, IOException {
+    return new ClusterRecoveryService(options.cluster(session, yes));
   }
 }

@@ -1,8 +1,12 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.HostOptions;
-import io.lumeo.cli.SystemOptions;
+import io.lumeo.service.cluster.ChosenCluster;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,11 +27,20 @@ class ClusterOptions extends HostOptions {
   /// @param words after `lumeo`, not quoted
   String command(String... words) {
     var all = new ArrayList<>(List.of(words));
-    all.addAll(new SystemOptions(this).hostWords(""));
-    directory().ifPresent(folder -> all.addAll(List.of("--dir", folder.toString())));
+    all.addAll(selector().hostWords(""));
+    selector().directory().ifPresent(folder -> all.addAll(List.of("--dir", folder.toString())));
     if (credentials != null) {
       all.addAll(List.of("--credentials", credentials.toString()));
     }
     return all.stream().map(Words::quoted).collect(Collectors.joining(" ", "lumeo ", ""));
+  }
+
+  ChosenCluster cluster(CliSession session, boolean yes) throws StorageFailure, IOException {
+    return ChosenCluster.of(session.context(this, yes), credentials);
+  }
+
+  ChosenCluster cluster(CliSession session, boolean yes, Address address)
+      throws StorageFailure, IOException {
+    return ChosenCluster.of(session.context(this, yes), credentials, address);
   }
 }

@@ -8,7 +8,7 @@ import io.lumeo.cluster.driver.ScrubView;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.storage.Records;
+import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.io.IOException;
@@ -20,9 +20,9 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /// The commands that set the cluster long work, and wait for it.
-record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) {
+record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer) {
   void maintenance(String node) throws StorageFailure, IOException {
-    setMode("node.maintenance", node, NodeMode.MAINTENANCE);
+    cluster.setMode(node, NodeMode.MAINTENANCE);
     await(
         node,
         (_, seen) ->
@@ -36,7 +36,7 @@ record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) 
   }
 
   void decommission(String node) throws StorageFailure, IOException {
-    setMode("node.decommission", node, NodeMode.DECOMMISSIONING);
+    cluster.setMode(node, NodeMode.DECOMMISSIONING);
     await(
         node,
         (status, seen) ->
@@ -48,16 +48,7 @@ record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) 
   }
 
   void resume(String node) throws StorageFailure, IOException {
-    printer.done(node + " is in service", setMode("node.resume", node, NodeMode.IN_SERVICE));
-  }
-
-  private NodeView setMode(String verb, String node, NodeMode mode)
-      throws StorageFailure, IOException {
-    return cluster.change(
-        verb,
-        "nodes/" + node,
-        "set %s to %s".formatted(node, Records.word(mode)),
-        () -> cluster.administration().setMode(node, mode));
+    printer.done(node + " is in service", cluster.setMode(node, NodeMode.IN_SERVICE));
   }
 
   private record Look(ClusterView status, NodeView node) {}
@@ -73,7 +64,7 @@ record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) 
         new Waiting(options, printer)
             .until(
                 () -> {
-                  var status = cluster.administration().status();
+                  var status = cluster.status();
                   return new Look(status, status.node(node));
                 },
                 line);
@@ -81,18 +72,14 @@ record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) 
   }
 
   void rebalance(boolean running) throws StorageFailure, IOException {
-    var administration = cluster.administration();
-    cluster.change(
-        "cluster.change",
-        "cluster",
-        running ? "start a rebalance" : "stop the rebalance",
-        () -> administration.rebalance(running));
+
+    cluster.rebalance(running);
     Function<ClusterView, Optional<String>> left =
         status ->
             status.rebalancing()
                 ? Optional.of("rebalancing" + Waiting.activity(status))
                 : Optional.empty();
-    var last = new Waiting(options, printer).until(administration::status, left);
+    var last = new Waiting(options, printer).until(cluster::status, left);
     printer.done(
         left.apply(last)
             .orElse(running ? "the datanodes are evenly full" : "the rebalance is stopped"),
@@ -109,7 +96,7 @@ record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) 
               ? Optional.of("extents: " + ClusterText.healing(status))
               : Optional.empty();
         };
-    var last = new Waiting(options, printer).until(cluster.administration()::status, left);
+    var last = new Waiting(options, printer).until(cluster::status, left);
     printer.done(left.apply(last).orElse("every extent has all its replicas"), last);
   }
 
@@ -118,15 +105,11 @@ record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) 
   /// @param named empty for all datanodes that are up
   /// @return the exit code
   int scrub(List<String> named, ScrubAction action) throws StorageFailure, IOException {
-    var administration = cluster.administration();
+
     var nodes = named.isEmpty() ? liveDatanodes() : named;
     var before = scrubs(nodes);
     for (var node : nodes) {
-      cluster.change(
-          "node.scrub",
-          "nodes/" + node,
-          "%s the scrub of %s".formatted(Records.word(action), node),
-          () -> administration.scrub(node, action));
+      cluster.scrub(node, action);
     }
     var scrubs = new Waiting(options, printer).until(() -> scrubs(nodes), NodeChanges::running);
     printer.list(scrubs, ClusterText.SCRUBS);
@@ -146,7 +129,7 @@ record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) 
   }
 
   private List<String> liveDatanodes() throws StorageFailure {
-    return cluster.administration().status().nodes().stream()
+    return cluster.status().nodes().stream()
         .filter(node -> node.role() == Peer.Role.DATANODE && node.state() != NodeView.State.DOWN)
         .map(NodeView::name)
         .toList();
@@ -155,7 +138,7 @@ record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) 
   private List<ScrubView> scrubs(List<String> nodes) throws StorageFailure {
     var scrubs = new ArrayList<ScrubView>();
     for (var node : nodes) {
-      scrubs.add(cluster.administration().scrub(node, ScrubAction.NONE));
+      scrubs.add(cluster.scrubStatus(node));
     }
     return scrubs;
   }

@@ -4,7 +4,7 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cluster.protocol.RestoreReport;
 import io.lumeo.cluster.protocol.Segment;
-import io.lumeo.storage.StorageFailure;
+import io.lumeo.service.cluster.ClusterRecoveryService;
 import io.lumeo.storage.Words;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -23,7 +23,7 @@ final class RestoreText {
           Column.text("FOUND", RestoreReport.Found::id),
           Column.number("SIZE", found -> Words.bytes(found.sizeBytes())),
           Column.number("HOLDS", found -> Words.roughBytes(found.mappedBytes())),
-          Column.text("IS", RestoreText::meaning));
+          Column.text("IS", ClusterRecoveryService::meaning));
 
   private RestoreText() {}
 
@@ -76,36 +76,5 @@ final class RestoreText {
           "S3 access keys that are suspended, since any may have been revoked after the backup: %d; see 'lumeo access-key list', and confirm or revoke each"
               .formatted(report.suspendedKeys().size()));
     }
-  }
-
-  /// What is lost if this is discarded.
-  ///
-  /// @throws StorageFailure.NotFound if the report does not list it
-  static String loss(RestoreReport report, String id) throws StorageFailure {
-    if (report.latecomers().contains(id)) {
-      return "all replicas on %s are deleted, also those that are newer than the cluster's"
-          .formatted(id);
-    }
-    if (report.heldSegments().contains(id)) {
-      return "the files that %s has got since the backup can no longer be recovered".formatted(id);
-    }
-    return report.found().stream()
-        .filter(found -> found.id().equals(id))
-        .map(found ->
-            "%s of %s are deleted".formatted(Words.roughBytes(found.mappedBytes()), meaning(found)))
-        .findAny()
-        .orElseThrow(() ->
-            new StorageFailure.NotFound(
-                "nothing was found that is called %s; 'lumeo cluster restore' lists what was"
-                    .formatted(id)));
-  }
-
-  private static String meaning(RestoreReport.Found found) {
-    return switch (found.kind()) {
-      case NEW_VOLUME -> "a volume, or files, made after the backup";
-      case FRAGMENTS -> "fragments of files coded after the backup";
-      case EARLIER_CONTENT -> "earlier content of " + found.volume();
-      case ROLLED_BACK -> "what was written to %s after a rollback".formatted(found.volume());
-    };
   }
 }

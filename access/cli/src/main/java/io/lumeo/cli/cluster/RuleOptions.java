@@ -1,10 +1,10 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.Size;
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.RuleEdit;
+import io.lumeo.service.cluster.RuleRequest;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
@@ -65,18 +65,12 @@ final class RuleOptions extends ClusterOptions {
   @Option(names = "--prefix", description = "FOLDER is any beginning of paths, as logs/2026-.")
   boolean anyPrefix;
 
-  String prefix() {
-    return FileNames.path(folder);
-  }
-
-  /// For the audit record.
-  String what() {
-    return (remove ? "remove the rule of /" : "set the rule of /") + prefix();
-  }
-
-  FolderRule applyTo(FolderRule old) throws StorageException {
+  RuleRequest request() {
     var minBytes = codingMinSize == null ? null : codingMinSize.bytes();
-    return new RuleEdit(keepVersions, keepTrash, replicas, coding, codingAfter, minBytes)
-        .applyTo(prefix(), old);
+    return new RuleRequest(
+        folder,
+        anyPrefix,
+        remove,
+        new RuleEdit(keepVersions, keepTrash, replicas, coding, codingAfter, minBytes));
   }
 }

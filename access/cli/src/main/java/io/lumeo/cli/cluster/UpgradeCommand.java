@@ -1,14 +1,13 @@
 package io.lumeo.cli.cluster;
 
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer;
-import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.cluster.driver.RollingUpgrade;
-import io.lumeo.cluster.protocol.Software;
-import io.lumeo.commands.Command;
-import io.lumeo.service.StopSignal;
+import io.lumeo.service.cluster.ChosenCluster;
+import io.lumeo.service.cluster.ClusterService;
+import io.lumeo.service.cluster.RestartCommand;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
@@ -29,9 +28,7 @@ import picocli.CommandLine.Parameters;
           + " well. Ctrl-C stops it; run again, it goes on with the nodes that are left."
     })
 public final class UpgradeCommand implements Callable<Integer> {
-  private final StorageSystems systems;
-  private final Console console;
-  private final StopSignal stop;
+  private final CliSession session;
 
   @Mixin private ClusterOptions options = new ClusterOptions();
 
@@ -61,18 +58,16 @@ public final class UpgradeCommand implements Callable<Integer> {
   /// What it prints for programs.
   record Upgrade(String version, List<RollingUpgrade.Step> steps, boolean dryRun) {}
 
-  private UpgradeCommand(StorageSystems systems, Console console, StopSignal stop) {
-    this.systems = systems;
-    this.console = console;
-    this.stop = stop;
+  private UpgradeCommand(CliSession session) {
+    this.session = session;
   }
 
   /// Its entry among the commands.
-  public static Entry entry(StorageSystems systems, Console console, StopSignal stop) {
+  public static Entry entry(CliSession session) {
     return new Entry(
         "cluster upgrade",
         "Brings a running cluster to this version, one node at a time.",
-        () -> new UpgradeCommand(systems, console, stop));
+        () -> new UpgradeCommand(session));
   }
 
   @Override
@@ -80,43 +75,29 @@ public final class UpgradeCommand implements Callable<Integer> {
     if (!timeout.isPositive()) {
       throw new StorageFailure.InvalidArgument("the timeout is 0; give one such as 10m");
     }
-    var printer = options.output().to(console);
-    var cluster = ChosenCluster.of(options, systems, console);
+    var printer = session.printer(options);
+    var cluster =
+        ChosenCluster.of(
+            session.context(options.selector(), options.output(), dryRun, false),
+            options.credentials);
     var restart =
         new RestartCommand(
             words.isEmpty() ? List.of(RestartCommand.DEFAULT.split(" ")) : words, timeout);
-    var upgrade =
-        cluster
-            .administration()
-            .upgrade(new RollingUpgrade.Settings(restart, timeout, this::tell, stop::isAsked));
-    var plan = upgrade.plan(all);
-    var lines = new ArrayList<String>();
-    for (var step : plan) {
-      lines.add("%s # runs %s".formatted(Command.of(restart.wordsFor(step)), step.runs()));
-    }
-    var result = new Upgrade(Software.CURRENT.toString(), plan, dryRun);
-    if (!plan.isEmpty() && dryRun) {
-      printer.document(result, () -> printer.steps("It would run, one at a time:", lines));
+    var upgrade = new ClusterService(cluster).upgrade(restart, all, this::tell);
+    var result = new Upgrade(upgrade.version(), upgrade.steps(), dryRun);
+    if (!upgrade.steps().isEmpty() && dryRun) {
+      printer.document(
+          result, () -> printer.steps("It would run, one at a time:", upgrade.commands()));
       return ExitCode.WOULD_CHANGE.code();
     }
-    if (!plan.isEmpty()) {
-      stop.arm();
-      cluster.change(
-          "cluster.change",
-          "cluster",
-          "upgrade to " + result.version(),
-          () -> {
-            upgrade.run(plan);
-            return result;
-          });
-    }
+
     printer.done("every node runs " + result.version(), result);
     return ExitCode.OK.code();
   }
 
   private void tell(String progress) {
     if (options.output().isForPeople()) {
-      console.print(Printer.oneLine(progress) + "\n");
+      session.console().print(Printer.oneLine(progress) + "\n");
     }
   }
 }

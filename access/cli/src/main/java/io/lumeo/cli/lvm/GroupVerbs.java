@@ -1,9 +1,8 @@
 package io.lumeo.cli.lvm;
 
-import io.lumeo.cli.storage.ChangeOptions;
-import io.lumeo.cli.storage.DestroyOptions;
+import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.DestroyOptions;
 import io.lumeo.storage.Address;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.List;
@@ -36,8 +35,7 @@ final class GroupVerbs {
       @Parameters(arity = "1..*", paramLabel = "DEVICE", description = "Block devices.")
           List<String> devices)
       throws StorageFailure, IOException {
-    return session.onGroup(
-        options, group, uuid -> new Change.AddDevices(uuid, List.copyOf(devices)));
+    return session.onGroup(options, group, (groups, at) -> groups.addDevices(at, devices));
   }
 
   @Command(
@@ -57,6 +55,6 @@ final class GroupVerbs {
               description = "The backup's file name, as the plan that made it said.")
           String backup)
       throws StorageFailure, IOException {
-    return session.onGroup(options, group, uuid -> new Change.RestoreGroupMetadata(uuid, backup));
+    return session.onGroup(options, group, (groups, at) -> groups.restoreMetadata(at, backup));
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.cli.lvm;
 
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Entry;
-import io.lumeo.cli.storage.StorageSession;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -11,19 +11,19 @@ public final class LvmCommands {
   private LvmCommands() {}
 
   /// Its entry. Where no system is named it means this host's LVM, also in a pool's folder.
-  public static Entry entry(StorageSession session) {
+  public static Entry entry(CliSession session) {
     return new Entry(
         "lvm",
         "Do what only LVM has: activation, groups, thin pools, maintenance.",
-        () -> lvm(session.defaultingTo("local")));
+        () -> lvm(session));
   }
 
-  private static CommandSpec lvm(StorageSession session) {
+  private static CommandSpec lvm(CliSession session) {
     var lvm = CommandSpec.forAnnotatedObject(new Lvm());
     var verbs = new LvmSession(session);
     for (var group :
         List.of(
-            new SnapshotVerbs(session),
+            new SnapshotVerbs(verbs),
             new VolumeVerbs(verbs),
             new PoolVerbs(verbs),
             new GroupVerbs(verbs),

@@ -1,39 +1,40 @@
 package io.lumeo.cli.lvm;
 
-import io.lumeo.cli.storage.ChangeOptions;
-import io.lumeo.cli.storage.StorageSession;
+import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliSession;
+import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.pool.VolumeGroupService;
+import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.Address;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.IncompleteCopies;
-import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.function.Function;
 
-/// Runs the commands that only LVM has: finds what an address names, in LVM's terms, and makes a
-/// change of its uuid. Each method returns the exit code.
-record LvmSession(StorageSession storage) {
-  int onGroup(ChangeOptions options, Address address, Function<String, Change> change)
-      throws StorageFailure, IOException {
-    return storage.change(
-        options,
-        address,
-        names ->
-            change.apply(
-                names.pool(address.path(), "volume group", pool -> !pool.isThin()).uuid()));
+/// Runs the commands that only LVM has. An address means this host unless it or an option names
+/// another system.
+record LvmSession(CliSession session) {
+  @FunctionalInterface
+  interface Call<S> {
+    ChangeReport on(S service, Address address) throws StorageFailure, IOException;
   }
 
-  int onVolume(ChangeOptions options, Address address, Function<String, Change> change)
+  int onGroup(ChangeOptions options, Address address, Call<VolumeGroupService> call)
       throws StorageFailure, IOException {
-    return storage.change(
-        options,
-        address,
-        names ->
-            change.apply(IncompleteCopies.check(names.volumeOrSnapshot(address.path())).uuid()));
+    return run(options, address, VolumeGroupService::new, call);
   }
 
-  static Pool thinPool(NameResolver names, String name) throws StorageFailure {
-    return names.pool(name, "thin pool", pool -> pool.isThin() && pool.parent() != null);
+  int onVolume(ChangeOptions options, Address address, Call<VolumeService> call)
+      throws StorageFailure, IOException {
+    return run(options, address, VolumeService::new, call);
+  }
+
+  /// Returns the exit code.
+  <S> int run(
+      ChangeOptions options, Address address, Function<ServiceContext, S> service, Call<S> call)
+      throws StorageFailure, IOException {
+    boolean isLocal = address.system().isEmpty() && !options.selector().choosesSystem();
+    var meant = isLocal ? new Address("local", address.path()) : address;
+    return session.print(options, call.on(service.apply(session.context(options)), meant));
   }
 }

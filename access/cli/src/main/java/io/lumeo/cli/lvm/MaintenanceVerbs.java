@@ -1,8 +1,9 @@
 package io.lumeo.cli.lvm;
 
-import io.lumeo.cli.storage.ChangeOptions;
+import io.lumeo.cli.ChangeOptions;
+import io.lumeo.service.pool.VolumeGroupService;
+import io.lumeo.service.volume.VolumeRef;
 import io.lumeo.storage.Address;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -27,7 +28,7 @@ final class MaintenanceVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
       throws StorageFailure, IOException {
-    return session.onGroup(options, name, uuid -> new Change.Maintain(uuid, Maintenance.BACKUP));
+    return session.onGroup(options, name, (groups, at) -> groups.maintain(at, Maintenance.BACKUP));
   }
 
   @Command(
@@ -37,7 +38,8 @@ final class MaintenanceVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
       throws StorageFailure, IOException {
-    return session.onGroup(options, name, uuid -> new Change.Maintain(uuid, Maintenance.METADATA));
+    return session.onGroup(
+        options, name, (groups, at) -> groups.maintain(at, Maintenance.METADATA));
   }
 
   @Command(name = "resize", description = "Lets a group use all of its devices that have grown.")
@@ -45,7 +47,7 @@ final class MaintenanceVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
       throws StorageFailure, IOException {
-    return session.onGroup(options, name, uuid -> new Change.Maintain(uuid, Maintenance.RESIZE));
+    return session.onGroup(options, name, (groups, at) -> groups.maintain(at, Maintenance.RESIZE));
   }
 
   @Command(name = "monitor", description = "Has dmeventd watch a thin pool or a classic snapshot.")
@@ -53,19 +55,7 @@ final class MaintenanceVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "NAME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
-    return session
-        .storage()
-        .change(
-            options,
-            name,
-            found -> {
-              var path = name.path();
-              var uuid =
-                  found.isPool(path)
-                      ? LvmSession.thinPool(found, path).uuid()
-                      : found.volumeOrSnapshot(path).uuid();
-              return new Change.Maintain(uuid, Maintenance.MONITOR);
-            });
+    return session.onGroup(options, name, VolumeGroupService::monitor);
   }
 
   @Command(
@@ -76,6 +66,6 @@ final class MaintenanceVerbs {
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
     return session.onVolume(
-        options, name, uuid -> new Change.Maintain(uuid, Maintenance.AUTOACTIVATE));
+        options, name, (volumes, at) -> volumes.autoActivate(VolumeRef.any(at)));
   }
 }

@@ -1,15 +1,15 @@
 package io.lumeo.cli.lvm;
 
+import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.DestroyOptions;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.Tags;
-import io.lumeo.cli.storage.ChangeOptions;
-import io.lumeo.cli.storage.DestroyOptions;
+import io.lumeo.service.pool.NewThinPool;
+import io.lumeo.service.pool.VolumeGroupService;
 import io.lumeo.storage.Address;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.List;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -61,20 +61,17 @@ final class PoolVerbs {
           @Nullable String profile,
       @Mixin Tags tags)
       throws StorageFailure, IOException {
-    return session.onGroup(
-        options,
-        group,
-        uuid ->
-            new Change.CreateThinPool(
-                uuid,
-                name,
-                size.bytes(),
-                bytes(metadata),
-                bytes(chunk),
-                list(dataDevices),
-                list(metadataDevices),
-                profile,
-                new TreeSet<>(tags.list())));
+    var pool =
+        new NewThinPool(
+            name,
+            size.bytes(),
+            bytes(metadata),
+            bytes(chunk),
+            list(dataDevices),
+            list(metadataDevices),
+            profile,
+            tags.list());
+    return session.onGroup(options, group, (groups, at) -> groups.createThinPool(at, pool));
   }
 
   private static @Nullable Long bytes(@Nullable Size size) {
@@ -96,11 +93,6 @@ final class PoolVerbs {
       @Mixin DestroyOptions options,
       @Parameters(paramLabel = "POOL", description = "GROUP/POOL.") Address name)
       throws StorageFailure, IOException {
-    return session
-        .storage()
-        .change(
-            options,
-            name,
-            found -> new Change.RepairPoolMetadata(LvmSession.thinPool(found, name.path()).uuid()));
+    return session.onGroup(options, name, VolumeGroupService::repairThinPool);
   }
 }

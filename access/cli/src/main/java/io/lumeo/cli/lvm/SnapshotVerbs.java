@@ -1,15 +1,11 @@
 package io.lumeo.cli.lvm;
 
-import io.lumeo.cli.SizeChange;
-import io.lumeo.cli.storage.ChangeOptions;
-import io.lumeo.cli.storage.StorageSession;
+import io.lumeo.cli.ChangeOptions;
+import io.lumeo.service.SizeChange;
+import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.storage.Address;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Usage;
-import io.lumeo.storage.Volume;
 import java.io.IOException;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -20,9 +16,9 @@ import picocli.CommandLine.Parameters;
     description = "Extend the store of a classic snapshot.",
     synopsisSubcommandLabel = "COMMAND")
 final class SnapshotVerbs {
-  private final StorageSession session;
+  private final LvmSession session;
 
-  SnapshotVerbs(StorageSession session) {
+  SnapshotVerbs(LvmSession session) {
     this.session = session;
   }
 
@@ -38,17 +34,10 @@ final class SnapshotVerbs {
               description = "The store's new size, or with a plus how much is added.")
           SizeChange size)
       throws StorageFailure, IOException {
-    return session.change(
+    return session.run(
         options,
         snapshot,
-        found -> {
-          var volume = found.snapshot(snapshot.path());
-          return new Change.ExtendSnapshotStore(volume.uuid(), size.applyTo(storeBytes(volume)));
-        });
-  }
-
-  private static long storeBytes(Volume snapshot) {
-    @Nullable Usage store = snapshot.data();
-    return store == null ? snapshot.sizeBytes() : store.sizeBytes();
+        SnapshotService::new,
+        (snapshots, at) -> snapshots.extendStore(at, size));
   }
 }

@@ -1,8 +1,8 @@
 package io.lumeo.cli.lvm;
 
-import io.lumeo.cli.storage.ChangeOptions;
+import io.lumeo.cli.ChangeOptions;
+import io.lumeo.service.volume.VolumeRef;
 import io.lumeo.storage.Address;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +30,8 @@ final class VolumeVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
-    return session.onVolume(options, name, uuid -> new Change.Activate(uuid, true));
+    return session.onVolume(
+        options, name, (volumes, at) -> volumes.activate(VolumeRef.any(at), true));
   }
 
   @Command(name = "deactivate", description = "Takes the device of an unused volume away.")
@@ -38,7 +39,8 @@ final class VolumeVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
-    return session.onVolume(options, name, uuid -> new Change.Activate(uuid, false));
+    return session.onVolume(
+        options, name, (volumes, at) -> volumes.activate(VolumeRef.any(at), false));
   }
 
   @Command(
@@ -56,7 +58,8 @@ final class VolumeVerbs {
               description = "The file on the host that its key is in; without it, that of before.")
           @Nullable String keyFile)
       throws StorageFailure, IOException {
-    return session.onVolume(options, name, uuid -> new Change.Unlock(uuid, keyFile));
+    return session.onVolume(
+        options, name, (volumes, at) -> volumes.unlock(VolumeRef.any(at), keyFile));
   }
 
   @Command(name = "lock", description = "Ends that what is on an encrypted volume can be read.")
@@ -64,6 +67,6 @@ final class VolumeVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
-    return session.onVolume(options, name, uuid -> new Change.Lock(uuid));
+    return session.onVolume(options, name, (volumes, at) -> volumes.lock(VolumeRef.any(at)));
   }
 }

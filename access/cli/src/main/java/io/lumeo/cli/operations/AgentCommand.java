@@ -1,10 +1,10 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.AgentProcess;
 import io.lumeo.agent.Monitoring;
-import io.lumeo.block.StorageException;
-import io.lumeo.service.config.ConfigurationFile;
-import io.lumeo.service.local.ConfiguredHosts;
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.Output;
+import io.lumeo.service.local.DaemonService;
+import io.lumeo.service.local.SystemSelector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
           + " refuses to start."
     })
 final class AgentCommand implements Callable<Integer> {
-  private final OperationsSession session;
+  private final CliSession session;
   private final Monitoring.Factory monitoring;
 
   @Option(
@@ -31,24 +31,18 @@ final class AgentCommand implements Callable<Integer> {
       description = "The configuration (default: $LUMEO_CONFIG, else /etc/lumeo/lumeo.yaml).")
   private @Nullable Path configuration;
 
-  AgentCommand(OperationsSession session, Monitoring.Factory monitoring) {
+  AgentCommand(CliSession session, Monitoring.Factory monitoring) {
     this.session = session;
     this.monitoring = monitoring;
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var environment = session.environment();
-    var file = ConfigurationFile.of(configuration, environment);
-    var other = environment.agentOf(file.read());
-    if (other.isPresent()) {
-      throw new StorageException.Busy(
-          "an agent looks after this already, process %d; stop that one first"
-              .formatted(other.getAsLong()));
-    }
-    session.console().print("looking after the hosts of %s%n".formatted(file.path()));
-    session.stop().arm();
-    AgentProcess.run(file.path(), new ConfiguredHosts(environment).agentParts(monitoring));
+    new DaemonService(
+            session.context(SystemSelector.of(null, configuration), new Output(), false, false))
+        .runAgent(
+            monitoring,
+            file -> session.console().print("looking after the hosts of %s%n".formatted(file)));
     return 0;
   }
 }

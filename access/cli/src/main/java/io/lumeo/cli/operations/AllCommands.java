@@ -1,6 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.Monitoring;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.cluster.AccessKeyCommands;
@@ -10,7 +11,6 @@ import io.lumeo.cli.cluster.UpgradeCommand;
 import io.lumeo.cli.lvm.LvmCommands;
 import io.lumeo.cli.pools.PoolVerbs;
 import io.lumeo.cli.storage.StorageCommands;
-import io.lumeo.cli.storage.StorageSession;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.util.List;
@@ -29,25 +29,21 @@ public final class AllCommands {
       Console console,
       StopSignal stop,
       Monitoring.Factory monitoring) {
-    var session = new OperationsSession(environment, console, stop);
-    var storage = new StorageSession(session, console, stop);
+    var session = new CliSession(environment, console, stop);
+
     return Stream.of(
-            StorageCommands.entries(storage),
-            PoolVerbs.entries(
-                storage,
-                new LocalPoolAudit(environment, console),
-                console,
-                environment.variables()),
-            ClusterCommands.entries(session, console, environment.environment()),
-            ClientCommands.entries(session, console, stop),
-            List.of(UpgradeCommand.entry(session, console, stop), LvmCommands.entry(storage)),
-            List.of(AccessKeyCommands.entry(session, console)),
+            StorageCommands.entries(session),
+            PoolVerbs.entries(session),
+            ClusterCommands.entries(session),
+            ClientCommands.entries(session),
+            List.of(UpgradeCommand.entry(session), LvmCommands.entry(session)),
+            List.of(AccessKeyCommands.entry(session)),
             operations(session, monitoring))
         .flatMap(List::stream)
         .toList();
   }
 
-  private static List<Entry> operations(OperationsSession session, Monitoring.Factory monitoring) {
+  private static List<Entry> operations(CliSession session, Monitoring.Factory monitoring) {
     return List.of(
         new Entry(
             "doctor",

@@ -1,11 +1,9 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.service.audit.AuditService;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -43,28 +41,12 @@ final class AuditFilter {
       description = "At most so many (default: 50).")
   private int limit;
 
-  @Nullable String target() {
-    return target;
-  }
-
-  /// @throws StorageException.InvalidArgument if it is negative
-  int limit() throws StorageException {
+  /// @throws StorageException.InvalidArgument if the limit is negative
+  AuditService.Filter filter() throws StorageException {
     if (limit < 0) {
       throw new StorageException.InvalidArgument(
           "--limit %d is negative; write how many records to show".formatted(limit));
     }
-    return limit;
-  }
-
-  /// @param object a name or uuid of the [#target]; empty for any
-  AuditQuery query(Optional<String> object, Instant now) {
-    return new AuditQuery(
-        Optional.ofNullable(since).map(now::minus),
-        Optional.empty(),
-        Optional.ofNullable(actor),
-        Optional.ofNullable(verb),
-        object,
-        Optional.ofNullable(result),
-        limit);
+    return new AuditService.Filter(since, actor, verb, target, result, limit);
   }
 }

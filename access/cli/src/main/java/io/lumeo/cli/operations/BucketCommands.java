@@ -2,10 +2,14 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.buckets.StoredCopy;
 import io.lumeo.buckets.TrashedCopy;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Output;
 import io.lumeo.cli.Printer.Column;
+import io.lumeo.service.backup.BucketService;
+import io.lumeo.service.local.SystemSelector;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.io.IOException;
@@ -37,9 +41,9 @@ final class BucketCommands {
           Column.number("SIZE", copy -> Words.bytes(copy.manifest().sizeBytes())),
           Column.number("DATA", copy -> Words.bytes(copy.manifest().dataBytes())));
 
-  private final OperationsSession session;
+  private final CliSession session;
 
-  BucketCommands(OperationsSession session) {
+  BucketCommands(CliSession session) {
     this.session = session;
   }
 
@@ -49,6 +53,11 @@ final class BucketCommands {
         names = {"-n", "--dry-run"},
         description = "Say what would be done, and do nothing.")
     boolean dryRun;
+
+    @Override
+    public boolean isDryRun() {
+      return dryRun;
+    }
   }
 
   /// The options of what deletes.
@@ -65,8 +74,8 @@ final class BucketCommands {
       @Option(names = "--trash", description = "List those in the trash instead.") boolean trash,
       @Mixin Output output)
       throws StorageFailure {
-    try (var store = session.objectStore(url)) {
-      var contents = session.bucket(store).contents();
+    try (var bucket = open(url, output)) {
+      var contents = bucket.contents();
       var printer = output.to(session.console());
       if (trash) {
         printer.list(contents.trash(), trashColumns());
@@ -92,12 +101,8 @@ final class BucketCommands {
       @Parameters(index = "1", paramLabel = "COPY", description = COPY) String name,
       @Mixin Output output)
       throws StorageFailure {
-    try (var store = session.objectStore(url)) {
-      var bucket = session.bucket(store);
-      StoredCopy copy;
-      try (var progress = session.transferLine(output)) {
-        copy = bucket.verify(name, progress);
-      }
+    try (var bucket = open(url, output)) {
+      var copy = bucket.verify(name);
       var manifest = copy.manifest();
       var said =
           "%s is whole: %s read".formatted(manifest.name(), Words.bytes(manifest.dataBytes()));
@@ -117,9 +122,10 @@ final class BucketCommands {
           boolean now,
       @Mixin Deleting options)
       throws StorageFailure, IOException {
-    try (var store = session.objectStore(url)) {
-      var changes = new BucketChanges(session, session.bucket(store), options);
-      return now ? changes.delete(names, options.yes) : changes.trash(names);
+    try (var bucket = BucketService.open(session.context(options, options.yes), url)) {
+      return now
+          ? printDeleted(options, bucket.name(), bucket.delete(names))
+          : printTrashed(options, bucket.name(), bucket.trash(names));
     }
   }
 
@@ -129,8 +135,14 @@ final class BucketCommands {
       @Parameters(index = "1", paramLabel = "COPY", description = COPY) String name,
       @Mixin Changing options)
       throws StorageFailure, IOException {
-    try (var store = session.objectStore(url)) {
-      return new BucketChanges(session, session.bucket(store), options).restore(name);
+    try (var bucket = BucketService.open(session.context(options), url)) {
+      var copy = bucket.restore(name);
+      var what = copy.manifest().name();
+      return session.finish(
+          options,
+          "take %s out of the trash of %s".formatted(what, bucket.name()),
+          what + " is back",
+          copy);
     }
   }
 
@@ -141,8 +153,42 @@ final class BucketCommands {
   int prune(
       @Parameters(paramLabel = "URL", description = PLACE) String url, @Mixin Deleting options)
       throws StorageFailure, IOException {
-    try (var store = session.objectStore(url)) {
-      return new BucketChanges(session, session.bucket(store), options).prune(options.yes);
+    try (var bucket = BucketService.open(session.context(options, options.yes), url)) {
+      return printDeleted(options, bucket.name(), bucket.prune());
     }
+  }
+
+  private BucketService open(String url, Output output) throws StorageFailure {
+    return BucketService.open(session.context(SystemSelector.DEFAULT, output, false, false), url);
+  }
+
+  private int printDeleted(Changing options, String bucket, BucketService.Deleted deleted) {
+    var bytes = Words.bytes(deleted.freed().bytes());
+    return session.finish(
+        options,
+        "delete %s in %s, and free %s".formatted(deleted.what(), bucket, bytes),
+        "deleted %s: %s freed".formatted(deleted.what(), bytes),
+        deleted.freed());
+  }
+
+  private int printTrashed(Changing options, String bucket, List<StoredCopy> copies) {
+    var what = String.join(", ", copies.stream().map(copy -> copy.manifest().name()).toList());
+    var printer = session.printer(options);
+    if (options.dryRun) {
+      return printer.would("move %s to the trash of %s".formatted(what, bucket));
+    }
+    printer.document(
+        copies,
+        () -> {
+          printer.line(
+              "moved %s to the trash; after %d days 'lumeo bucket prune' frees the space"
+                  .formatted(what, Change.Trash.USUAL_TIME.toDays()));
+          for (var copy : copies) {
+            printer.line(
+                "to get it back: lumeo bucket restore %s %s"
+                    .formatted(Words.quoted(bucket), copy.shortId()));
+          }
+        });
+    return ExitCode.OK.code();
   }
 }

@@ -1,22 +1,19 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.configuration.AutoscalerImport;
-import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.ConfigurationDiff;
-import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
-import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationSchema;
 import io.lumeo.configuration.Mistake;
-import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.SourceText;
-import io.lumeo.service.config.ConfigurationActivation;
-import io.lumeo.state.Database;
+import io.lumeo.service.config.ConfigurationService;
+import io.lumeo.service.config.StateService;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +28,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo config …`
 @Command(name = "config", synopsisSubcommandLabel = "COMMAND")
-record ConfigurationCommands(OperationsSession session) {
+record ConfigurationCommands(CliSession session) {
   private static final List<Column<Version>> VERSIONS =
       List.of(
           Column.number("VERSION", Version::number),
@@ -45,48 +42,21 @@ record ConfigurationCommands(OperationsSession session) {
           Column.text("KEY", Mistake::path),
           Column.text("MISTAKE", Mistake::message));
 
-  /// The contents of a valid configuration.
-  public record Checked(
-      String file, int hosts, int policies, int growthRules, int channels, int reports) {
-    static Checked of(Path file, Configuration configuration) {
-      return new Checked(
-          file.toString(),
-          configuration.hosts().size(),
-          configuration.policies().size(),
-          configuration.growth().size(),
-          configuration.channels().size(),
-          configuration.reports().size());
-    }
-
-    String sentence() {
-      return "%s is right: %d hosts, %d policies, %d growth rules, %d channels, %d reports"
-          .formatted(file, hosts, policies, growthRules, channels, reports);
-    }
-  }
-
   @Command(
       name = "check",
       description = "Reads the configuration and lists everything that is wrong with it at once.")
   void check(@Mixin ConfigurationOptions options) throws IOException {
-    var file = session.file(options);
-    switch (new ConfigurationReader().read(file.sources())) {
-      case ReadResult.Valid(var configuration) -> {
-        var checked = Checked.of(file.path(), configuration);
-        session.printer(options).done(checked.sentence(), checked);
-      }
-      case ReadResult.Refused(var mistakes) -> {
-        session.printer(options).list(mistakes, MISTAKES);
-        throw file.refused(mistakes);
-      }
-    }
+    var printer = session.printer(options);
+    var checked =
+        new StateService(session.context(options)).check(errors -> printer.list(errors, MISTAKES));
+    printer.done(checked.sentence(), checked);
   }
 
   @Command(
       name = "show",
       description = "Prints the files of the configuration, with secrets masked.")
   void show(@Mixin ConfigurationOptions options) throws IOException {
-    var sources = session.file(options).sources();
-    print(options, ConfigurationDiff.show(sources));
+    print(options, new ConfigurationService(session.context(options)).show());
   }
 
   /// Text that is for people as it is.
@@ -113,38 +83,26 @@ record ConfigurationCommands(OperationsSession session) {
             + " on."
       })
   int apply(@Mixin EditOptions options) throws IOException {
-    var activation = session.activation(options);
-    if (options.dryRun) {
-      return would(
-          options,
-          activation.latestIfSame(activation.file().sources()),
-          "put %s in force".formatted(activation.file().path()));
+    var state = new StateService(session.context(options));
+    return report(options, state.apply(options.reason), "put %s in force".formatted(state.path()));
+  }
+
+  private int report(ConfigurationOptions options, Optional<Version> active, String would) {
+    var printer = session.printer(options);
+    if (active.isEmpty()) {
+      return printer.would(would);
     }
-    return report(options, activation.apply(options.reason));
-  }
-
-  /// @param same the version in force, if nothing would be another by it
-  private int would(ConfigurationOptions options, Optional<Version> same, String what) {
-    return same.isPresent() ? report(options, same.get()) : session.printer(options).would(what);
-  }
-
-  private int report(ConfigurationOptions options, Version version) {
-    session.printer(options).done("version %d is in force".formatted(version.number()), version);
+    printer.done("version %d is in force".formatted(active.get().number()), active.get());
     return ExitCode.OK.code();
   }
 
   // --- the history
 
   @Command(name = "history", description = "Lists the versions that were in force.")
-  void history(@Mixin ConfigurationOptions options) throws IOException {
-    var versions =
-        session
-            .environment()
-            .query(
-                session.configuration(options),
-                "configuration",
-                state -> ConfigurationHistory.view(state).versions());
-    session.printer(options).list(versions.orElse(List.of()), VERSIONS);
+  void history(@Mixin ConfigurationOptions options) throws StorageFailure, IOException {
+    session
+        .printer(options)
+        .list(new ConfigurationService(session.context(options)).versions(), VERSIONS);
   }
 
   @Command(
@@ -159,23 +117,8 @@ record ConfigurationCommands(OperationsSession session) {
           @Nullable Integer from,
       @Parameters(arity = "0..1", paramLabel = "TO", description = "A later version.")
           @Nullable Integer to)
-      throws IOException {
-    var file = session.file(options);
-    try (var database = past(options)) {
-      var history = ConfigurationHistory.view(database);
-      var first = from == null ? ConfigurationActivation.latest(history) : from;
-      var before = ConfigurationActivation.sources(history, first);
-      var after = to == null ? file.folder().read() : ConfigurationActivation.sources(history, to);
-      var toName = to == null ? "now" : "version " + to;
-      print(options, ConfigurationDiff.between("version " + first, before, toName, after));
-    }
-  }
-
-  private Database past(ConfigurationOptions options) throws IOException {
-    return session
-        .environment()
-        .stateOf(session.configuration(options), "configuration")
-        .orElseThrow(ConfigurationActivation::noVersion);
+      throws StorageFailure, IOException {
+    print(options, new ConfigurationService(session.context(options)).diff(from, to));
   }
 
   @Command(
@@ -192,20 +135,10 @@ record ConfigurationCommands(OperationsSession session) {
               names = {"-y", "--yes"},
               description = "Do it without asking.")
           boolean yes)
-      throws IOException {
-    var activation = session.activation(options);
-    try (var database = past(options)) {
-      var history = ConfigurationHistory.view(database);
-      var sources = ConfigurationActivation.sources(history, number);
-      activation.file().parse(sources);
-      if (options.dryRun) {
-        return would(options, activation.latestIfSame(sources), "go back to version " + number);
-      }
-      session
-          .console()
-          .requireConsent(yes, "going back to version %d replaces the files".formatted(number));
-      return report(options, activation.rollBack(number, history, options.reason));
-    }
+      throws StorageFailure, IOException {
+    var active =
+        new ConfigurationService(session.context(options, yes)).rollBack(number, options.reason);
+    return report(options, active, "go back to version " + number);
   }
 
   // --- from elsewhere

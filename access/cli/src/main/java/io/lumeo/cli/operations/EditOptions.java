@@ -16,4 +16,9 @@ class EditOptions extends ConfigurationOptions {
       description = "Why, for the history.",
       defaultValue = "")
   String reason = "";
+
+  @Override
+  public boolean isDryRun() {
+    return dryRun;
+  }
 }

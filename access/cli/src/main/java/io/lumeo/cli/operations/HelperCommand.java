@@ -1,11 +1,11 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.commands.LocalCommands;
-import io.lumeo.commands.helper.HelperServer;
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.service.local.Connections;
+import io.lumeo.service.local.DaemonService;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
     })
 final class HelperCommand implements Callable<Integer> {
 
-  private final OperationsSession session;
+  private final CliSession session;
 
   @Option(
       names = "--socket",
@@ -37,20 +37,15 @@ final class HelperCommand implements Callable<Integer> {
       description = "Who may ask besides root (default: lumeo); may be repeated.")
   private List<String> users = List.of("lumeo");
 
-  HelperCommand(OperationsSession session) {
+  HelperCommand(CliSession session) {
     this.session = session;
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var allowed = new HashSet<>(users);
-    allowed.add("root");
-    try (var _ = HelperServer.start(socket, LocalCommands.direct(), allowed)) {
-      session.console().out().printf("listening at %s for %s%n", socket, String.join(", ", users));
-      session.console().out().flush();
-      session.stop().arm();
-      session.stop().await();
-    }
+    var listening = "listening at %s for %s%n".formatted(socket, String.join(", ", users));
+    new DaemonService(session.context(new ConfigurationOptions()))
+        .runHelper(socket, users, () -> session.console().print(listening));
     return 0;
   }
 }

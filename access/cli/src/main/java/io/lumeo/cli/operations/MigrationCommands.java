@@ -1,13 +1,15 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.runs.Migration;
 import io.lumeo.agent.runs.MigrationStatus;
-import io.lumeo.agent.runs.Migrator;
+import io.lumeo.agent.runs.MovedVolume;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.configuration.Hook;
+import io.lumeo.service.backup.MigrationLocator;
+import io.lumeo.service.backup.MigrationService;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
@@ -17,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -25,7 +28,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo migration …`
 @Command(name = "migration", synopsisSubcommandLabel = "COMMAND")
-record MigrationCommands(OperationsSession session) {
+record MigrationCommands(CliSession session) {
   private static final String WHICH =
       "[SYSTEM:][POOL/]VOLUME as it was called at the start, or the id of the migration.";
 
@@ -70,31 +73,38 @@ record MigrationCommands(OperationsSession session) {
       @Option(
               names = "--schedule",
               paramLabel = "CRON",
-              defaultValue = Migrator.USUAL_SCHEDULE,
+              defaultValue = MigrationService.DEFAULT_SCHEDULE,
               description = "When the agent carries what has changed (default: every 15 minutes).")
           String schedule)
       throws StorageFailure, IOException, InterruptedException {
-    return new MigrationStart(Migrations.of(session, options, volume))
-        .start(volume, target, name, schedule);
+    var started = locator(options, volume, false).start(volume, target, name, schedule);
+    var printer = session.printer(options);
+    var status = started.status();
+    if (status == null) {
+      return printer.would(started.action());
+    }
+    var state =
+        started.carriedBytes() == null
+            ? "the agent has %s to carry, and goes on with what changes"
+                .formatted(Words.bytes(status.toCarryBytes() == null ? 0 : status.toCarryBytes()))
+            : "%s carried, all that was written up to %s; no agent runs, so the copy falls behind until you start again or finish"
+                .formatted(Words.bytes(started.carriedBytes()), status.copiedUpTo());
+    printer.document(
+        status,
+        () -> {
+          printer.line("%s moves to %s: %s".formatted(volume, status.to(), state));
+          printer.steps(
+              "Go on using it. When its writer can stop:",
+              List.of(command(options, "migration", "finish", volume.toString())));
+        });
+    return ExitCode.OK.code();
   }
 
   @Command(name = "list", description = "Lists the migrations, and how far behind each copy is.")
   int list(@Mixin ConfigurationOptions options) throws IOException {
-    var migrations = new Migrations(session, new EditOptions(), session.file(options));
-    var configuration = migrations.file().read();
-    var lines = new ArrayList<MigrationStatus>();
-    var exitCode = ExitCode.OK;
-    for (var migration : Migration.allOf(configuration)) {
-      try {
-        lines.add(Migrator.Sides.of(migrations, configuration, migration).status());
-      } catch (StorageFailure failure) {
-        session.console().warn("%s: %s".formatted(migration.id(), failure.getMessage()));
-        lines.add(MigrationStatus.of(migration, MigrationStatus.State.UNKNOWN));
-        exitCode = ExitCode.of(failure);
-      }
-    }
-    session.printer(options).list(lines, COLUMNS);
-    return exitCode.code();
+    var all = MigrationService.of(session.context(options), "", "").list();
+    session.printer(options).list(all.rows(), COLUMNS);
+    return (all.failures().isEmpty() ? ExitCode.OK : ExitCode.of(all.failures().getLast())).code();
   }
 
   @Command(
@@ -124,7 +134,14 @@ record MigrationCommands(OperationsSession session) {
       throws StorageFailure, IOException, InterruptedException {
     var hook = Optional.ofNullable(stop).map(words -> new Hook(words, STOP_DEADLINE));
     var patience = wait != null ? wait : hook.isPresent() ? AFTER_STOP : Duration.ZERO;
-    return new MigrationEnd(Migrations.of(session, options, volume)).finish(volume, hook, patience);
+    var locator = locator(options, volume, false);
+    var migration = locator.find(volume);
+    var moved = locator.migrations().finish(migration, hook, patience);
+    if (moved.isEmpty()) {
+      return session.printer(options).would("finish: " + migration.policy().title());
+    }
+    print(options, volume, moved.get());
+    return ExitCode.OK.code();
   }
 
   @Command(
@@ -138,6 +155,72 @@ record MigrationCommands(OperationsSession session) {
               description = "Do it without asking.")
           boolean yes)
       throws StorageFailure, IOException, InterruptedException {
-    return new MigrationEnd(Migrations.of(session, options, volume)).cancel(volume, yes);
+    var locator = locator(options, volume, yes);
+    var migration = locator.find(volume);
+    var cancelled = locator.migrations().cancel(migration, volume.toString());
+    var printer = session.printer(options);
+    if (options.dryRun) {
+      return printer.would("cancel: " + migration.policy().title());
+    }
+    printer.document(
+        cancelled,
+        () -> {
+          printer.line("the migration of %s is cancelled".formatted(volume));
+          cancelled.notes().forEach(printer::line);
+        });
+    return ExitCode.OK.code();
+  }
+
+  private MigrationLocator locator(EditOptions options, Address volume, boolean yes)
+      throws IOException {
+    var context = session.context(options, yes);
+    return new MigrationLocator(
+        context, MigrationService.of(context, volume.system(), options.reason));
+  }
+
+  private void print(EditOptions options, Address address, MovedVolume moved) {
+    var printer = session.printer(options);
+    printer.document(
+        moved,
+        () -> {
+          printer.line(
+              "%s is now %s%s; %s carried at the end"
+                  .formatted(
+                      address,
+                      moved.volume(),
+                      moved.address() == null ? "" : ", at " + moved.address(),
+                      Words.bytes(moved.carriedBytes())));
+          moved.notes().forEach(printer::line);
+          printer.steps(
+              "The old volume stays as %s. When you need it no more:".formatted(moved.old()),
+              deletion(options, moved));
+        });
+  }
+
+  private static List<String> deletion(EditOptions options, MovedVolume moved) {
+    var steps = new ArrayList<String>();
+    if (moved.old() != null) {
+      if (moved.oldSnapshot() != null) {
+        steps.add(
+            command(options, "snapshot", "delete", moved.oldSnapshot())
+                + " # moving back then carries everything");
+      }
+      steps.add(
+          moved.canDeleteOld()
+              ? command(options, "volume", "delete", moved.old())
+              : "# Lumeo did not make %s: delete it with the tool that did".formatted(moved.old()));
+    }
+    return steps;
+  }
+
+  /// A command line that finds the same configuration.
+  private static String command(EditOptions options, String... words) {
+    var all = new ArrayList<>(List.of(words));
+    all.addAll(options.selector().hostWords(""));
+    options
+        .selector()
+        .directory()
+        .ifPresent(folder -> all.addAll(List.of("--dir", folder.toString())));
+    return all.stream().map(Words::quoted).collect(Collectors.joining(" ", "lumeo ", ""));
   }
 }

@@ -2,7 +2,6 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.PolicyChange;
-import io.lumeo.configuration.Selector;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -41,7 +40,7 @@ final class PolicyOptions extends EditOptions {
               + " daily or 4 weekly ones).")
   private @Nullable Integer keep;
 
-  PolicyChange change(List<Selector> volumes) throws StorageException {
+  PolicyChange change() throws StorageException {
     var schedules =
         Stream.of(
                 hourly ? "@hourly" : null,
@@ -58,7 +57,7 @@ final class PolicyOptions extends EditOptions {
       throw new StorageException.InvalidArgument("--keep is at least 1");
     }
     return new PolicyChange(
-        volumes,
+        List.of(),
         schedules.isEmpty() ? null : schedules.getFirst(),
         zone,
         null,

@@ -1,28 +1,16 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.watch.OnDemandMonitoring;
-import io.lumeo.block.StorageException;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.cli.Output;
 import io.lumeo.cli.PoolLocation;
-import io.lumeo.cli.SystemOptions;
-import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.Glob;
-import io.lumeo.configuration.ReportSettings;
-import io.lumeo.configuration.ReportSettings.Content;
-import io.lumeo.configuration.ReportSettings.Format;
-import io.lumeo.configuration.TimetableSettings;
-import io.lumeo.reports.HtmlReport;
-import io.lumeo.reports.MarkdownReport;
-import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.monitoring.ReportService;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.ZoneOffset;
-import java.util.EnumSet;
-import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -32,7 +20,7 @@ import picocli.CommandLine.Parameters;
 /// `lumeo report`: everything of every host on one page, now.
 @Command(name = "report")
 final class ReportCommand implements Callable<Integer> {
-  private final OperationsSession session;
+  private final CliSession session;
 
   @Parameters(
       arity = "0..1",
@@ -70,63 +58,17 @@ final class ReportCommand implements Callable<Integer> {
   @Option(names = "--sudo", description = "Run the hosts' commands through 'sudo -n'.")
   private boolean sudo;
 
-  ReportCommand(OperationsSession session) {
+  ReportCommand(CliSession session) {
     this.session = session;
   }
 
   @Override
   public Integer call() throws StorageFailure, IOException {
-    if (name != null && (name.endsWith(":") || name.contains("/"))) {
-      var covered = session.covered(new SystemOptions(directory, file), name);
-      return report(covered.configuration(), allOf(new Glob(covered.host())));
-    }
-    var read =
-        ConfigurationFile.chosen(file, Optional.ofNullable(directory), session.environment())
-            .read();
-    return report(read, name == null ? allOf(Glob.ANY) : configured(read));
-  }
-
-  private int report(Configuration read, ReportSettings settings)
-      throws StorageFailure, IOException {
-    var environment = session.environment();
-    var state = environment.stateOf(read, "samples");
-    if (state.isEmpty()) {
-      throw new StorageException.NotFound(
-          "nothing was measured yet, so there is nothing to report; see 'lumeo host show'");
-    }
-    try (var database = state.get()) {
-      var hosts = session.open(read, read.hosts(), sudo);
-      var polls = HostPoll.all(hosts, environment.time()).stream().map(HostPoll::result).toList();
-      var data =
-          new OnDemandMonitoring(read, database, polls).report(settings, period, session.now());
-      if (!session.isAgentRunning(read)) {
-        session
-            .console()
-            .warn(
-                "no agent runs, so the alerts in this report are from its last run; 'lumeo doctor' looks now");
-      }
-      boolean asHtml = html || settings.format() == Format.HTML;
-      write(asHtml ? HtmlReport.of(data) : MarkdownReport.of(data));
-    }
+    var selector = SystemSelector.of(directory, file).withHost(null, sudo);
+    write(
+        new ReportService(session.context(selector, new Output(), false, false))
+            .create(name, period, html));
     return 0;
-  }
-
-  private static ReportSettings allOf(Glob hosts) {
-    return new ReportSettings(
-        "now",
-        new TimetableSettings("@daily", ZoneOffset.UTC, Duration.ZERO, Optional.empty()),
-        Format.MARKDOWN,
-        EnumSet.allOf(Content.class),
-        List.of(hosts),
-        List.of());
-  }
-
-  private ReportSettings configured(Configuration read) throws StorageException {
-    return read.reports().stream()
-        .filter(report -> report.name().equals(name))
-        .findFirst()
-        .orElseThrow(() ->
-            new StorageException.NotFound("the configuration has no report '%s'".formatted(name)));
   }
 
   private void write(String text) throws IOException {

@@ -1,15 +1,14 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.runs.ResolvedPolicy;
-import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.agent.runs.RetentionExplanation.Line;
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.HostOptions;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.configuration.Configuration;
+import io.lumeo.service.policy.PolicyRunService;
+import io.lumeo.service.policy.PolicyService;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -18,7 +17,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo retention …`
 @Command(name = "retention", synopsisSubcommandLabel = "COMMAND")
-record RetentionCommands(OperationsSession session) {
+record RetentionCommands(CliSession session) {
   private static final List<Column<Line>> COLUMNS =
       List.of(
           Column.text("HOST", Line::host),
@@ -40,37 +39,10 @@ record RetentionCommands(OperationsSession session) {
       @Parameters(arity = "0..1", paramLabel = "POLICY", description = "Only by this one.")
           @Nullable String id)
       throws StorageFailure, IOException {
-    var configuration = session.configuration(options);
-    var policies = policies(configuration, id);
-    var warnings = new ArrayList<String>();
-    int exitCode =
-        session.list(
-            options,
-            configuration,
-            COLUMNS,
-            poll -> {
-              var explained = RetentionExplanation.of(policies, poll.inventory(), poll.at());
-              warnings.addAll(explained.warnings());
-              return explained.lines();
-            });
-    warnings.forEach(session.console()::warn);
-    return exitCode;
-  }
-
-  private static List<ResolvedPolicy> policies(Configuration configuration, @Nullable String id)
-      throws StorageException {
-    var policies =
-        configuration.policiesAndCopies().stream()
-            .filter(policy -> id == null || policy.id().equals(id))
-            .map(ResolvedPolicy::of)
-            .toList();
-    if (policies.isEmpty()) {
-      throw new StorageException.NotFound(
-          id == null
-              ? "the configuration has no policies"
-              : "there is no policy '%1$s'; see 'lumeo policy list', or what one of that name has left: 'lumeo snapshot prune %1$s --dry-run'"
-                  .formatted(id));
+    var context = session.context(options);
+    if (id == null && new PolicyService(context).list().isEmpty()) {
+      throw new StorageException.NotFound("the configuration has no policies");
     }
-    return policies;
+    return session.print(options, new PolicyRunService(context).retention(id), COLUMNS);
   }
 }

@@ -9,4 +9,9 @@ class RunOptions extends HostOptions {
       names = {"-n", "--dry-run"},
       description = "Decide as for real, say what would be done, and do nothing.")
   boolean dryRun;
+
+  @Override
+  public boolean isDryRun() {
+    return dryRun;
+  }
 }

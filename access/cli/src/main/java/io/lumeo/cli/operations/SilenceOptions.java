@@ -1,7 +1,6 @@
 package io.lumeo.cli.operations;
 
-import java.util.ArrayList;
-import java.util.List;
+import io.lumeo.service.monitoring.AlertService;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -22,23 +21,7 @@ final class SilenceOptions {
       description = "Only by this rule, as pool-data-full, or snapshot-*.")
   private @Nullable String rule;
 
-  /// Whether they name anything.
-  boolean isEmpty() {
-    return host == null && object == null && rule == null;
-  }
-
-  /// As lines of a silence in the configuration.
-  List<String> lines() {
-    var lines = new ArrayList<String>();
-    add(lines, "host", host);
-    add(lines, "object", object);
-    add(lines, "rule", rule);
-    return lines;
-  }
-
-  private static void add(List<String> lines, String key, @Nullable String value) {
-    if (value != null) {
-      lines.add(SilenceFile.line(key, value));
-    }
+  AlertService.Scope scope() {
+    return new AlertService.Scope(host, object, rule);
   }
 }

@@ -1,10 +1,8 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.runs.CopyRun;
-import io.lumeo.agent.runs.CopyTarget;
-import io.lumeo.buckets.BucketUrl;
+import io.lumeo.cli.CliSession;
+import io.lumeo.service.backup.BackupService;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Words;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -25,34 +23,12 @@ final class SnapshotCompare extends SnapshotCommand {
       description = "The pool with the copies, as given to 'lumeo snapshot copy'.")
   private String target = "";
 
-  SnapshotCompare(OperationsSession session) {
+  SnapshotCompare(CliSession session) {
     super(session);
   }
 
   @Override
   public Integer call() throws StorageFailure, IOException {
-    if (BucketUrl.isMeant(target)) {
-      throw new StorageFailure.Unsupported(
-          "backups in a bucket are checked against their checksums; run: lumeo bucket verify "
-              + Words.quoted(target));
-    }
-    var found = findOrVolume();
-    var locator = new SystemLocator(session.environment(), options);
-    var there =
-        CopyDestination.parse(
-                target, "lumeo snapshot compare " + Words.quoted(found.name()), locator)
-            .open(locator);
-    if (dryRun) {
-      return print(found, found.would("compare it with its copies on " + there.host().name()));
-    }
-    return print(found, found.done(compare(found, there)));
-  }
-
-  private String compare(Found found, CopyTarget there) throws StorageFailure, IOException {
-    try (var place = open(found);
-        var progress = session.transferLine(options.output())) {
-      return new CopyRun(place.changes(), place.recorder(), session.environment().byHand())
-          .compare(found.host(), found.snapshot(), found.name(), there, progress);
-    }
+    return print(new BackupService(context(false)).compare(address(), target));
   }
 }

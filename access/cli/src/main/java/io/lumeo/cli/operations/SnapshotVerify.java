@@ -1,8 +1,7 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.runs.VerificationRun;
-import io.lumeo.service.local.LocalOperations;
+import io.lumeo.cli.CliSession;
+import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,31 +33,17 @@ final class SnapshotVerify extends SnapshotCommand {
       description = "A file in it with SHA-256 sums, as sha256sum writes it.")
   private @Nullable Path manifest;
 
-  SnapshotVerify(OperationsSession session) {
+  SnapshotVerify(CliSession session) {
     super(session);
   }
 
   @Override
   public Integer call() throws StorageFailure, IOException, InterruptedException {
-    var found = find();
-    if (dryRun) {
-      return print(found, found.would("look into it, and change nothing that stays"));
-    }
-    try (var place = open(found)) {
-      return print(found, found.line(verify(place, found)));
-    }
-  }
-
-  private ActionResult verify(LocalOperations place, Found found)
-      throws IOException, InterruptedException {
-    try (var stop = InspectionStop.arm(session.stop())) {
-      return new VerificationRun(place.on(found.host()), stop)
-          .verify(
-              session.environment().actor(),
-              found.snapshot().uuid(),
-              found.name(),
-              sentinels == null ? List.of() : sentinels,
-              Optional.ofNullable(manifest));
-    }
+    return print(
+        new SnapshotService(context(false))
+            .verify(
+                address(),
+                sentinels == null ? List.of() : sentinels,
+                Optional.ofNullable(manifest)));
   }
 }

@@ -1,32 +1,18 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.block.StorageException;
-import io.lumeo.cli.Declined;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.cli.ProgressBar;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.SystemOptions;
-import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.TuningResult;
-import io.lumeo.forecasts.TuningResults;
-import io.lumeo.state.Database;
-import io.lumeo.state.StateLocation;
-import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.service.monitoring.TuningService;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.tuning.Effort;
-import io.lumeo.tuning.Place;
 import io.lumeo.tuning.Recommendation;
 import io.lumeo.tuning.Study;
-import io.lumeo.tuning.Tuner;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -42,17 +28,11 @@ import picocli.CommandLine.Option;
       "Measures with fio on scratch volumes, which are removed again, in free space of a group or"
           + " on empty devices. What was measured is kept for reports and forecasts."
     })
-record TuneCommands(OperationsSession session) {
+record TuneCommands(CliSession session) {
   private static final List<Column<TuningResult>> RESULTS =
       List.of(
           Column.text("MEASURED", result -> words(result.parameters())),
           Column.text("FIGURES", result -> figures(result.figures())));
-
-  /// A study as it is done with a tuner.
-  @FunctionalInterface
-  private interface Work {
-    Study with(Tuner tuner, Place place, Effort effort) throws StorageFailure;
-  }
 
   @Command(
       name = "chunk-size",
@@ -69,14 +49,14 @@ record TuneCommands(OperationsSession session) {
         chunks == null
             ? List.of(64L << 10, 256L << 10, 1L << 20)
             : chunks.stream().map(Size::bytes).toList();
-    study(options, (tuner, place, effort) -> tuner.chunkSize(place, candidates, effort));
+    print(options, tuning(options).chunkSize(candidates));
   }
 
   @Command(
       name = "snapshot-cost",
       description = "Measures what classic and thin snapshots cost a volume's random writes.")
   void snapshotCost(@Mixin TuneOptions options) throws StorageFailure, IOException {
-    study(options, Tuner::snapshotCost);
+    print(options, tuning(options).snapshotCost());
   }
 
   @Command(
@@ -85,65 +65,7 @@ record TuneCommands(OperationsSession session) {
           "Compares linear, striped and mirrored volumes, thin ones, and metadata on a faster"
               + " device.")
   void layout(@Mixin TuneOptions options) throws StorageFailure, IOException {
-    study(options, Tuner::layout);
-  }
-
-  private void study(TuneOptions options, Work work) throws StorageFailure, IOException {
-    var place = options.place();
-    var effort = options.effort();
-    var chosen = new SystemOptions(options, options.state);
-    var located = session.locate(chosen, chosen.choosesSystem() ? "" : "local");
-    var system = located.configured();
-    session.stop().arm();
-    try (var database = Database.open(baseline(located.state(), system.configuration()));
-        var line = progress(options)) {
-      var tuner =
-          new Tuner(
-              system.setup().commands(),
-              TuningResults.open(database),
-              session.environment().time(),
-              question -> consents(options, question),
-              line);
-      print(options, work.with(tuner, place, effort));
-    } catch (UncheckedIOException nobodyToAsk) {
-      throw nobodyToAsk.getCause();
-    }
-  }
-
-  /// The state, of which no agent may be in charge: it would be measured too.
-  private StateLocation baseline(Path folder, Optional<Configuration> configuration)
-      throws IOException {
-    var place =
-        configuration
-            .filter(read -> read.state().equals(folder))
-            .map(session.environment()::statePlace)
-            .orElseGet(() -> new SqliteFile(folder.resolve("state.db")));
-    var agent = Database.writerOf(place);
-    if (agent.isPresent()) {
-      throw new StorageException.Busy(
-          "the agent, process %d, has the state and would be measured too; stop it first"
-              .formatted(agent.getAsLong()));
-    }
-    Files.createDirectories(folder);
-    return place;
-  }
-
-  private ProgressBar progress(TuneOptions options) {
-    var console = session.console();
-    return new ProgressBar(
-        console.err(), options.output().isWatched(console), session.stop()::isAsked);
-  }
-
-  private boolean consents(TuneOptions options, String question) {
-    try {
-      session.console().requireConsent(options.yes, question);
-      return true;
-    } catch (Declined no) {
-      // The tuner says what comes of it.
-      return false;
-    } catch (IOException nobodyToAsk) {
-      throw new UncheckedIOException(nobodyToAsk);
-    }
+    print(options, tuning(options).layout());
   }
 
   private void print(TuneOptions options, Study study) {
@@ -172,5 +94,10 @@ record TuneCommands(OperationsSession session) {
     return figures.entrySet().stream()
         .map(entry -> String.format(Locale.ROOT, "%s %.4g", entry.getKey(), entry.getValue()))
         .collect(Collectors.joining(", "));
+  }
+
+  private TuningService tuning(TuneOptions options) throws IOException {
+    return new TuningService(
+        session.context(options, options.yes), options.place(), options.effort());
   }
 }

@@ -4,6 +4,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.HostOptions;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
+import io.lumeo.service.local.PoolPaths;
+import io.lumeo.service.local.SystemSelector;
 import io.lumeo.tuning.Effort;
 import io.lumeo.tuning.Place;
 import java.nio.file.Path;
@@ -78,5 +80,10 @@ final class TuneOptions extends HostOptions {
       throw new StorageException.InvalidArgument(
           "that measures nothing; a region of 1 MiB, a second and a round is the least");
     }
+  }
+
+  @Override
+  public SystemSelector selector() {
+    return super.selector().withFiles(state, PoolPaths.NONE);
   }
 }

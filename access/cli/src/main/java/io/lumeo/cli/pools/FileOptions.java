@@ -1,8 +1,11 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Output;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.service.local.Variables;
+import io.lumeo.service.pool.PoolFileService;
+import java.io.IOException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -13,6 +16,12 @@ class FileOptions extends PoolLocation {
 
   FileOptions(Variables variables) {
     super(variables);
+  }
+
+  PoolFileService service(CliSession session, boolean isDryRun, boolean isConfirmed)
+      throws IOException {
+    return new PoolFileService(
+        session.context(selector(null), output, isDryRun, isConfirmed), pool());
   }
 
   /// Those of a verb that changes something.

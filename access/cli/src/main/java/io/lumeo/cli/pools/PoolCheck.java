@@ -1,9 +1,9 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.PoolLocation;
+import io.lumeo.service.local.PoolRef;
 import io.lumeo.thin.CheckReport;
-import io.lumeo.thin.MetadataTools;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
     name = "check",
     description = {"Exit code 0 when it is sound, 14 when it is damaged or marked needs-check."})
 final class PoolCheck implements Callable<Integer> {
-  private final PoolSession session;
+  private final CliSession session;
 
   static final String BARE = "A metadata file or device by itself, in place of a pool.";
 
@@ -34,28 +34,20 @@ final class PoolCheck implements Callable<Integer> {
   @Parameters(paramLabel = "FILE", arity = "0..1", description = BARE)
   private @Nullable Path file;
 
-  PoolCheck(PoolSession session) {
+  PoolCheck(CliSession session) {
     this.session = session;
-    this.ask = new FileOptions(session.variables());
+    this.ask = new FileOptions(session.environment().variables());
   }
 
   @Override
   public Integer call() throws IOException {
     ask.takeMetadata(file);
-    PoolSession.refuseServed(ask, "check");
-    PoolSession.Watched<CheckReport> check =
-        progress ->
-            clearNeedsCheck
-                ? MetadataTools.clearNeedsCheck(ask.filesOrMetadata(), progress)
-                : MetadataTools.check(ask.filesOrMetadata(), progress);
-    PoolLocation.Work<CheckReport> work =
-        () -> ask.exclusively(() -> session.watched(ask, "checking", check));
-    var report = clearNeedsCheck ? session.audit().run(ask, "pool.check", work) : work.run();
-    session.printer(ask).done(verdict(report, ask), report);
+    var report = ask.service(session, false, false).check(clearNeedsCheck);
+    ask.output.to(session.console()).done(verdict(report, ask.pool()), report);
     return (report.isSound() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }
 
-  private static String verdict(CheckReport report, PoolLocation location) throws IOException {
+  private static String verdict(CheckReport report, PoolRef location) {
     if (!report.problems().isEmpty()) {
       var pool =
           location.isDirectory()

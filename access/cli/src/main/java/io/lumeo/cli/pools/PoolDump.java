@@ -1,9 +1,11 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.ProgressBar;
-import io.lumeo.thin.MetadataTools;
+import io.lumeo.service.pool.PoolFileService;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -16,28 +18,25 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "dump")
 final class PoolDump implements Callable<Integer> {
-  private final PoolSession session;
+  private final CliSession session;
 
   @Mixin PoolLocation where;
 
   @Parameters(paramLabel = "FILE", arity = "0..1", description = PoolCheck.BARE)
   private @Nullable Path file;
 
-  PoolDump(PoolSession session) {
+  PoolDump(CliSession session) {
     this.session = session;
-    this.where = new PoolLocation(session.variables());
+    this.where = new PoolLocation(session.environment().variables());
   }
 
   @Override
   public Integer call() throws IOException {
     where.takeMetadata(file);
-    PoolSession.refuseServed(where, "dump");
+    var files = new PoolFileService(session.context(new ConfigurationOptions()), where.pool());
     var console = session.console();
     try (var bar = new ProgressBar(console.err(), StandardStreams.onlyErrorsAreSeen())) {
-      where.exclusively(() -> {
-        MetadataTools.dump(where.filesOrMetadata(), console.bytes(), bar.labelled("dumping"));
-        return where;
-      });
+      files.dump(console.bytes(), bar);
     }
     return ExitCode.OK.code();
   }

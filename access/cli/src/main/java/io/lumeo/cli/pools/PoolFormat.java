@@ -1,26 +1,14 @@
 package io.lumeo.cli.pools;
 
-import io.lumeo.block.FileDevice;
-import io.lumeo.block.StorageException;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.storage.PoolSettings;
-import io.lumeo.pools.PoolOptionChanges;
-import io.lumeo.thin.PoolFiles;
-import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Volumes;
-import java.io.IOException;
-import java.nio.file.Files;
+import io.lumeo.service.pool.PoolSpec;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// The format options of a new pool.
 public final class PoolFormat {
-  /// The minimum for a pool in its own directory. The file is sparse, so it costs no space.
-  private static final long LEAST_DATA_BYTES = 16L << 30;
-
-  private static final long LEAST_BLOCK_BYTES = 64 << 10;
-  private static final long MOST_BLOCK_BYTES = 1 << 30;
 
   /// Made by picocli, which then fills it.
   public PoolFormat() {}
@@ -58,41 +46,12 @@ public final class PoolFormat {
     return settings.isReadOnly();
   }
 
-  /// What to make in `files`.
-  public Volumes.Format format(PoolFiles files) throws IOException {
-    var blockBytes = blockSize.bytes();
-    if (blockBytes < LEAST_BLOCK_BYTES
-        || blockBytes > MOST_BLOCK_BYTES
-        || blockBytes % LEAST_BLOCK_BYTES != 0) {
-      throw new StorageException.InvalidArgument(
-          "a data block of %s is not possible; choose 64 KiB to 1 GiB in steps of 64 KiB"
-              .formatted(blockSize));
-    }
-    var dataBytes = dataBytes(files);
-    PoolOptionChanges.requirePossible(settings.change(""), dataBytes);
-    return new Volumes.Format(
-        blockBytes, dataBytes, metadataSize == null ? 0 : metadataSize.bytes(), options());
-  }
-
-  private long dataBytes(PoolFiles files) throws IOException {
-    if (dataSize != null) {
-      return dataSize.bytes();
-    }
-    var data = files.data();
-    if (Files.exists(data)) {
-      try (var device = files.open(data, FileDevice.Access.READ_ONLY)) {
-        return device.sizeBytes();
-      }
-    }
-    var free = NewPool.existingFolder(data).toFile().getUsableSpace();
-    var generous = Math.max(LEAST_DATA_BYTES, free / 10 * 9);
-    return generous - generous % blockSize.bytes();
-  }
-
-  private PoolOptions options() throws StorageException {
-    return PoolOptionChanges.apply(
-        settings.change(""),
-        PoolOptions.DEFAULT.withZeroNewBlocks(!skipBlockZeroing),
-        blockSize.bytes());
+  public PoolSpec spec() {
+    return new PoolSpec(
+        dataSize == null ? null : dataSize.bytes(),
+        metadataSize == null ? 0 : metadataSize.bytes(),
+        blockSize.bytes(),
+        skipBlockZeroing,
+        settings.change());
   }
 }

@@ -1,11 +1,9 @@
 package io.lumeo.cli.pools;
 
-import io.lumeo.cli.storage.DestroyOptions;
-import io.lumeo.cli.storage.Request;
-import io.lumeo.cli.storage.StorageCommands;
-import io.lumeo.cli.storage.StorageSession;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Pool;
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.DestroyOptions;
+import io.lumeo.service.pool.PoolService;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -24,7 +22,7 @@ import picocli.CommandLine.Parameters;
       "Devices made so appear as volumes named thin-ID; give them a size with 'volume resize'."
     })
 final class PoolMessage implements Callable<Integer> {
-  private final StorageSession session;
+  private final CliSession session;
 
   @Mixin private DestroyOptions options = new DestroyOptions();
 
@@ -34,20 +32,13 @@ final class PoolMessage implements Callable<Integer> {
       description = "The message and its arguments.")
   private List<String> words = new ArrayList<>();
 
-  PoolMessage(StorageSession session) {
+  PoolMessage(CliSession session) {
     this.session = session;
   }
 
   @Override
   public Integer call() throws StorageFailure, IOException {
-    var message = String.join(" ", words);
-    return session.request(
-        options,
-        null,
-        names ->
-            Request.of(
-                    new Change.SendPoolMessage(
-                        StorageCommands.pool(names, "", Pool::isThin).uuid(), message))
-                .saying("'%s' done".formatted(message)));
+    var pools = new PoolService(session.context(options));
+    return session.print(options, pools.sendMessage(new Address("", ""), String.join(" ", words)));
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Size;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -16,7 +17,7 @@ import picocli.CommandLine.Option;
       "The damaged file is kept with .damaged added to its name; while it is there, no second repair is made."
     })
 final class PoolRepair implements Callable<Integer> {
-  private final PoolSession session;
+  private final CliSession session;
 
   @Mixin private RecoveryOptions options;
 
@@ -32,14 +33,14 @@ final class PoolRepair implements Callable<Integer> {
       description = "Size of a data block, if neither superblock nor catalogue tells it.")
   private @Nullable Size blockSize;
 
-  PoolRepair(PoolSession session) {
+  PoolRepair(CliSession session) {
     this.session = session;
-    this.options = new RecoveryOptions(session.variables());
+    this.options = new RecoveryOptions(session.environment().variables());
   }
 
   @Override
   public Integer call() throws IOException {
-    PoolSession.refuseServed(options, "repair");
+
     return new RecoveryDialogue(session, options)
         .repair(root, blockSize == null ? 0 : blockSize.bytes());
   }

@@ -1,5 +1,6 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.cli.CliSession;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -13,21 +14,21 @@ import picocli.CommandLine.Parameters;
     name = "restore",
     description = {"The old file is kept with .replaced added to its name."})
 final class PoolRestore implements Callable<Integer> {
-  private final PoolSession session;
+  private final CliSession session;
 
   @Mixin private RecoveryOptions options;
 
   @Parameters(paramLabel = "DUMP", description = "The XML of 'lumeo pool dump' or thin_dump.")
   private Path dump = Path.of("");
 
-  PoolRestore(PoolSession session) {
+  PoolRestore(CliSession session) {
     this.session = session;
-    this.options = new RecoveryOptions(session.variables());
+    this.options = new RecoveryOptions(session.environment().variables());
   }
 
   @Override
   public Integer call() throws IOException {
-    PoolSession.refuseServed(options, "restore");
+
     return new RecoveryDialogue(session, options).restore(dump);
   }
 }

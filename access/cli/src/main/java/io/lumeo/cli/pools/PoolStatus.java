@@ -1,13 +1,9 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.pools.OpenPool;
-import io.lumeo.pools.StatusView;
-import io.lumeo.service.client.DirectoryPool;
-import io.lumeo.service.client.ServerClient;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -16,36 +12,19 @@ import picocli.CommandLine.Mixin;
 
 @Command(name = "status")
 final class PoolStatus implements Callable<Integer> {
-  private final PoolSession session;
+  private final CliSession session;
 
   @Mixin private FileOptions options;
 
-  PoolStatus(PoolSession session) {
+  PoolStatus(CliSession session) {
     this.session = session;
-    this.options = new FileOptions(session.variables());
+    this.options = new FileOptions(session.environment().variables());
   }
 
   @Override
   public Integer call() throws StorageFailure, IOException {
-    options.refuseCluster();
-    var status = status();
-    session.printer(options).done(status.statusLine(), status);
+    var status = options.service(session, false, false).status();
+    options.output.to(session.console()).done(status.statusLine(), status);
     return ExitCode.OK.code();
-  }
-
-  private StatusView status() throws StorageFailure, IOException {
-    var server =
-        options.isDirectory()
-            ? ServerClient.find(options.directory())
-            : Optional.<ServerClient>empty();
-    if (server.isPresent()) {
-      return server.get().status();
-    }
-    try (var pool =
-        options.isDirectory()
-            ? DirectoryPool.files(options.directory()).connect()
-            : options.exclusively(() -> OpenPool.open(options.files()))) {
-      return pool.status();
-    }
   }
 }

@@ -1,9 +1,7 @@
 package io.lumeo.cli.pools;
 
-import io.lumeo.cli.Console;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Entry;
-import io.lumeo.cli.storage.StorageSession;
-import io.lumeo.service.local.Variables;
 import java.util.List;
 
 /// The verbs that only Lumeo's own pools have. They join the shared `pool` and `volume` commands.
@@ -12,11 +10,7 @@ public final class PoolVerbs {
   private PoolVerbs() {}
 
   /// Their entries.
-  ///
-  /// @param audit records what is done to the files of a pool that is not open
-  public static List<Entry> entries(
-      StorageSession storage, PoolAudit audit, Console console, Variables variables) {
-    var session = new PoolSession(audit, console, variables);
+  public static List<Entry> entries(CliSession session) {
     return List.of(
         new Entry(
             "pool create",
@@ -27,7 +21,7 @@ public final class PoolVerbs {
             "Prints the pool's status line exactly as the kernel's dm-thin prints it.",
             () -> new PoolStatus(session)),
         new Entry(
-            "pool message", "Sends one of the kernel's messages.", () -> new PoolMessage(storage)),
+            "pool message", "Sends one of the kernel's messages.", () -> new PoolMessage(session)),
         new Entry(
             "pool check",
             "Checks the metadata of a pool that nobody has open: structure and reference counts.",
@@ -45,16 +39,15 @@ public final class PoolVerbs {
         new Entry(
             "volume mount",
             "Mounts the file system of a volume or snapshot that 'lumeo up' serves; for root.",
-            () -> new VolumeMount(session, storage)),
+            () -> new VolumeMount(session)),
         new Entry(
             "volume umount",
             "Unmounts a volume and takes away all that 'mount' set up for it.",
-            () -> new VolumeUmount(session, storage)),
+            () -> new VolumeUmount(session)),
         new Entry(
             "snapshot mount",
             "Mount the file system of a snapshot read-only; requires root.",
-            () -> new VolumeMount(session, storage)),
-        new Entry(
-            "snapshot umount", "Unmount a snapshot.", () -> new VolumeUmount(session, storage)));
+            () -> new VolumeMount(session)),
+        new Entry("snapshot umount", "Unmount a snapshot.", () -> new VolumeUmount(session)));
   }
 }

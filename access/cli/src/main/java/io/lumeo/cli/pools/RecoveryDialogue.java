@@ -1,23 +1,18 @@
 package io.lumeo.cli.pools;
 
-import io.lumeo.block.StorageException;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.thin.Progress;
-import io.lumeo.thin.Recovery;
+import io.lumeo.service.pool.PoolFileService;
 import io.lumeo.thin.RecoveryReport;
 import io.lumeo.thin.RecoveryReport.Candidate;
 import io.lumeo.thin.RecoveryReport.Loss;
-import io.lumeo.thin.Volumes;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// The steps of `pool repair` and `pool restore`: build new metadata, show what it lacks, ask,
-/// install.
+/// Runs `pool repair` and `pool restore`, and prints their reports.
 final class RecoveryDialogue {
   private static final List<Column<Candidate>> CANDIDATES =
       List.of(
@@ -38,101 +33,58 @@ final class RecoveryDialogue {
               "LENGTH", loss -> loss.lengthBytes() == null ? "to the end" : loss.lengthBytes()),
           Column.text("LOST", loss -> words(loss.kind())));
 
-  private final PoolSession session;
+  private final CliSession session;
   private final RecoveryOptions options;
   private final Printer printer;
 
-  RecoveryDialogue(PoolSession session, RecoveryOptions options) {
+  RecoveryDialogue(CliSession session, RecoveryOptions options) {
     this.session = session;
     this.options = options;
-    this.printer = session.printer(options);
+    this.printer = options.output.to(session.console());
   }
 
   /// What programs are told.
   public record Result(boolean dryRun, RecoveryReport report) {}
 
-  private interface Build {
-    RecoveryReport with(Recovery recovery, Progress progress) throws IOException;
-  }
-
   /// Returns the exit code.
   int repair(long root, long dataBlockBytes) throws IOException {
-    var check = watched("checking", progress -> Volumes.check(options.files(), progress));
-    if (check.isSound() && options.into == null) {
-      if (root != 0 || options.metadataSize != null) {
-        throw new StorageException.InvalidArgument(
-            "the metadata is sound, so --root and --meta-size need --into; to redo a repair, if nothing was written since, first move %1$s.damaged to %1$s and %1$s.damaged.catalogue to %2$s"
-                .formatted(options.files().metadata(), options.files().catalogue()));
-      }
-      printer.done("nothing to do: the metadata is sound", check);
+    var repaired = service().repair(root, dataBlockBytes, target());
+    if (repaired.recovery() == null) {
+      printer.done("nothing to do: the metadata is sound", repaired.check());
       return ExitCode.OK.code();
     }
-    return run(
-        "repair",
-        "this replaces the metadata with what could be read of it",
-        (recovery, progress) -> recovery.repair(root, dataBlockBytes, progress));
+    return print("repair", repaired.recovery());
   }
 
   /// Returns the exit code.
   int restore(Path dump) throws IOException {
-    return run(
-        "restore",
-        "this replaces the metadata with the dump: what was mapped since is lost, and blocks that were freed since may hold another volume's data",
-        (recovery, progress) -> recovery.restore(dump, progress));
+    return print("restore", service().restore(dump, target()));
   }
 
-  private int run(String verb, String warning, Build build) throws IOException {
-    try (var recovery = options.recovery()) {
-      var report = watched("rebuilding", progress -> build.with(recovery, progress));
-      if (options.output.isForPeople()) {
-        show(report);
-      }
-      var result = new Result(options.dryRun, report);
-      var content =
-          "%d devices, %d data blocks in use, %s"
-              .formatted(report.deviceCount(), report.dataBlocksUsed(), losses(report));
-      if (options.dryRun) {
-        printer.done("would %s the metadata: %s".formatted(verb, content), result);
-        return ExitCode.WOULD_CHANGE.code();
-      }
-      if (options.into == null) {
-        session.console().requireConsent(options.yes, "%s (%s)".formatted(warning, losses(report)));
-      } else if (Files.exists(options.into)) {
-        // So begin btrfs, members of a RAID, and damaged metadata that an earlier repair has kept.
-        session
-            .console()
-            .requireConsent(
-                options.yes,
-                "this overwrites %s, of which only the first 4 KiB are known to be blank"
-                    .formatted(options.into));
-      }
-      install(recovery, "pool." + verb, report);
-      var kept = report.kept() == null ? "" : "; the old metadata is kept as " + report.kept();
-      printer.done("%s is sound: %s%s".formatted(report.metadata(), content, kept), result);
-      return ExitCode.OK.code();
+  private PoolFileService service() throws IOException {
+    return options.service(session, options.dryRun, options.yes);
+  }
+
+  private PoolFileService.Rebuild target() {
+    return new PoolFileService.Rebuild(
+        options.into,
+        options.metadataSize == null ? 0 : options.metadataSize.bytes(),
+        options.output.isForPeople() ? this::show : _ -> {});
+  }
+
+  private int print(String verb, RecoveryReport report) {
+    var result = new Result(options.dryRun, report);
+    var content =
+        "%d devices, %d data blocks in use, %s"
+            .formatted(
+                report.deviceCount(), report.dataBlocksUsed(), PoolFileService.losses(report));
+    if (options.dryRun) {
+      printer.done("would %s the metadata: %s".formatted(verb, content), result);
+      return ExitCode.WOULD_CHANGE.code();
     }
-  }
-
-  /// A change of the pool goes into its audit record, with what was lost.
-  private void install(Recovery recovery, String verb, RecoveryReport report) throws IOException {
-    PoolLocation.Work<RecoveryReport> work =
-        () ->
-            session.watched(
-                options,
-                "installing",
-                bar -> {
-                  recovery.install(bar);
-                  return report;
-                });
-    if (options.into == null) {
-      session.audit().run(options, verb, work);
-    } else {
-      work.run();
-    }
-  }
-
-  private <T> T watched(String label, PoolSession.Watched<T> work) throws IOException {
-    return options.exclusively(() -> session.watched(options, label, work));
+    var kept = report.kept() == null ? "" : "; the old metadata is kept as " + report.kept();
+    printer.done("%s is sound: %s%s".formatted(report.metadata(), content, kept), result);
+    return ExitCode.OK.code();
   }
 
   private void show(RecoveryReport report) {
@@ -148,30 +100,13 @@ final class RecoveryDialogue {
           "only %d of %d candidates are shown"
               .formatted(report.candidates().size(), report.candidateCount()));
     }
-    if (isRootUncertain(report)) {
+    if (PoolFileService.isRootUncertain(report)) {
       printer.line(
           "after a discard the last root may be one with fewer mappings; check every volume before you write to any");
     }
     if (!report.losses().isEmpty()) {
       printer.table(report.losses(), LOSSES);
     }
-  }
-
-  private static String losses(RecoveryReport report) {
-    long volumes = report.losses().stream().map(Loss::thinId).distinct().count();
-    var known = "losses in %d volume%s".formatted(volumes, volumes == 1 ? "" : "s");
-    if (isRootUncertain(report)) {
-      return (volumes == 0 ? "" : known + ", and ") + "flushed writes may be lost in any volume";
-    }
-    return volumes == 0 ? "no known loss" : known;
-  }
-
-  /// Only the superblock or the closing note shows that a root is the last, even if no other was
-  /// found.
-  private static boolean isRootUncertain(RecoveryReport report) {
-    return report.candidates().stream()
-        .limit(1)
-        .anyMatch(taken -> !taken.inSuperblock() && !taken.noted());
   }
 
   private static String words(Loss.Kind kind) {

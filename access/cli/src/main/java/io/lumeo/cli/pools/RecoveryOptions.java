@@ -2,8 +2,6 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.Size;
 import io.lumeo.service.local.Variables;
-import io.lumeo.thin.Recovery;
-import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -25,9 +23,5 @@ final class RecoveryOptions extends FileOptions.Asking {
 
   RecoveryOptions(Variables variables) {
     super(variables);
-  }
-
-  Recovery recovery() throws IOException {
-    return new Recovery(files(), into, metadataSize == null ? 0 : metadataSize.bytes());
   }
 }

@@ -1,15 +1,10 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.storage.StorageSession;
-import io.lumeo.service.client.ServerClient;
 import io.lumeo.service.mount.FileSystemType;
-import io.lumeo.service.mount.GatewayFolder;
-import io.lumeo.service.mount.Mounts;
-import io.lumeo.service.mount.Tools;
-import io.lumeo.storage.IncompleteCopies;
+import io.lumeo.service.mount.MountService;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -28,7 +23,7 @@ import picocli.CommandLine.Parameters;
       "It is mounted nosuid and nodev. If the pool is another user's, you are asked first."
     })
 final class VolumeMount implements Callable<Integer> {
-  private final PoolSession session;
+  private final CliSession session;
 
   @Mixin private FileOptions.Asking change;
 
@@ -61,85 +56,32 @@ final class VolumeMount implements Callable<Integer> {
       description = "Honour device files: whoever can write the volume can open any disk.")
   private boolean dev;
 
-  VolumeMount(PoolSession session, StorageSession storage) {
+  VolumeMount(CliSession session) {
     this.session = session;
-    this.change = new FileOptions.Asking(session.variables());
-    this.address = new MountAddress(storage);
+    this.change = new FileOptions.Asking(session.environment().variables());
+    this.address = new MountAddress();
   }
 
   @Override
   public Integer call() throws StorageFailure, IOException {
-    address.giveFolderTo(change);
-    var gateway = GatewayFolder.at(change.directory());
-    var request = gateway.isPresent() ? ofCluster(gateway.get()) : ofPool();
-    var name = request.name();
-    var mounts = new Mounts(change.directory(), new Tools());
-    mounts.check(request);
-    var owner = mounts.foreignOwner();
-    if (change.dryRun) {
-      var whose = owner.map(" of user %s"::formatted).orElse("");
-      return session.printer(change).would("mount '%s'%s at %s".formatted(name, whose, mountPoint));
+    var context =
+        session.context(
+            change.selector(address.configuration), change.output, change.dryRun, change.yes);
+    var options = new MountService.Options(mountPoint, fileSystem, readOnly, suid, dev);
+    var mounted = new MountService(context).mount(address.address, options);
+    var name = mounted.name();
+    var printer = change.output.to(session.console());
+    if (mounted.mount() == null) {
+      var whose = mounted.foreignOwner().map(" of user %s"::formatted).orElse("");
+      return printer.would("mount '%s'%s at %s".formatted(name, whose, mountPoint));
     }
-    if (owner.isPresent()) {
-      confirmForeign(name, owner.get());
+    if (!address.address.system().isEmpty()) {
+      change.takeDirectory(mounted.directory());
     }
-    var mounted = mounts.mount(request);
-    session
-        .printer(change)
-        .done(
-            "'%s' is mounted at %s; undo it with 'lumeo volume umount %s%s'"
-                .formatted(name, mountPoint, name, change.directoryOption()),
-            mounted);
+    printer.done(
+        "'%s' is mounted at %s; undo it with 'lumeo volume umount %s%s'"
+            .formatted(name, mountPoint, name, change.directoryOption()),
+        mounted.mount());
     return ExitCode.OK.code();
-  }
-
-  private Mounts.Request ofPool() throws StorageFailure, IOException {
-    var volume = IncompleteCopies.check(address.find(change.directory()));
-    var data = volume.data();
-    return request(
-        volume.storedName(),
-        exportName(volume),
-        volume.isSnapshot(),
-        data == null || data.usedBytes() > 0 || volume.attributes().externalOrigin() != null);
-  }
-
-  private Mounts.Request ofCluster(GatewayFolder gateway) throws StorageFailure, IOException {
-    var volume = address.lookUp(gateway.folder());
-    var name = volume.isPresent() ? volume.get().storedName() : address.ownName(gateway.folder());
-    var exportName = volume.map(VolumeMount::exportName).orElse(name);
-    var export = gateway.inspect(exportName);
-    return request(name, exportName, export.readOnly(), export.written());
-  }
-
-  /// A snapshot's name alone may be ambiguous.
-  private static String exportName(Volume volume) {
-    return volume.isSnapshot() ? volume.uuid() : volume.name();
-  }
-
-  private Mounts.Request request(String name, String export, boolean isSnapshot, boolean written) {
-    return new Mounts.Request(
-        name,
-        export,
-        mountPoint.toAbsolutePath(),
-        fileSystem,
-        readOnly || isSnapshot,
-        written,
-        suid,
-        dev);
-  }
-
-  /// The kernel trusts what a file system says, and the owner of a pool can make it say anything.
-  private void confirmForeign(String name, String owner) throws IOException {
-    var warning =
-        "the pool in %s belongs to user %s, who controls what the kernel reads from '%s'"
-            .formatted(change.directory(), owner, name);
-    if (change.yes) {
-      session.console().warn(warning);
-    }
-    session.console().requireConsent(change.yes, warning);
-    var server = ServerClient.find(change.directory());
-    if (server.isPresent() && GatewayFolder.at(change.directory()).isEmpty()) {
-      server.get().open(name).close(); // refused if its socket leads to somebody else's volumes
-    }
   }
 }

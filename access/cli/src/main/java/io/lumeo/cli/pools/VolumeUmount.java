@@ -1,9 +1,8 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.storage.StorageSession;
-import io.lumeo.service.mount.Mounts;
-import io.lumeo.service.mount.Tools;
+import io.lumeo.service.mount.MountService;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -14,32 +13,30 @@ import picocli.CommandLine.Mixin;
 
 @Command(name = "umount")
 final class VolumeUmount implements Callable<Integer> {
-  private final PoolSession session;
+  private final CliSession session;
 
   @Mixin private FileOptions.Changing change;
 
   @Mixin private MountAddress address;
 
-  VolumeUmount(PoolSession session, StorageSession storage) {
+  VolumeUmount(CliSession session) {
     this.session = session;
-    this.change = new FileOptions.Changing(session.variables());
-    this.address = new MountAddress(storage);
+    this.change = new FileOptions.Changing(session.environment().variables());
+    this.address = new MountAddress();
   }
 
   @Override
   public Integer call() throws StorageFailure, IOException {
-    address.giveFolderTo(change);
-    var name = address.ownName(change.directory());
-    var mounts = new Mounts(change.directory(), new Tools());
+    var context =
+        session.context(
+            change.selector(address.configuration), change.output, change.dryRun, false);
+    var mount = new MountService(context).unmount(address.address);
+    var printer = change.output.to(session.console());
     if (change.dryRun) {
-      return session
-          .printer(change)
-          .would("unmount '%s' from %s".formatted(name, mounts.find(name).mountPoint()));
+      return printer.would("unmount '%s' from %s".formatted(mount.volume(), mount.mountPoint()));
     }
-    var mount = mounts.umount(name);
-    session
-        .printer(change)
-        .done("'%s' is no longer mounted at %s".formatted(name, mount.mountPoint()), mount);
+    printer.done(
+        "'%s' is no longer mounted at %s".formatted(mount.volume(), mount.mountPoint()), mount);
     return ExitCode.OK.code();
   }
 }

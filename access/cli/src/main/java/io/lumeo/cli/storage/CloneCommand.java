@@ -1,12 +1,13 @@
 package io.lumeo.cli.storage;
 
+import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Tags;
+import io.lumeo.service.volume.NewClone;
+import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.Address;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
-import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -17,7 +18,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "clone")
 final class CloneCommand implements Callable<Integer> {
-  private final StorageSession session;
+  private final CliSession session;
 
   @Mixin private ChangeOptions options = new ChangeOptions();
 
@@ -25,7 +26,7 @@ final class CloneCommand implements Callable<Integer> {
       index = "0",
       paramLabel = "ORIGIN",
       description = "The address of a snapshot or volume.")
-  private Address origin = StorageSession.DEFAULT;
+  private Address origin = new Address("", "");
 
   @Parameters(
       index = "1",
@@ -39,33 +40,13 @@ final class CloneCommand implements Callable<Integer> {
   @Mixin private Tags tags = new Tags();
   @Mixin private DriverOptions driverOptions = new DriverOptions();
 
-  CloneCommand(StorageSession session) {
+  CloneCommand(CliSession session) {
     this.session = session;
   }
 
   @Override
   public Integer call() throws StorageFailure, IOException {
-    return session.request(
-        options,
-        origin,
-        names -> {
-          var source = names.volumeOrSnapshot(origin.path());
-          if (source.tags().contains(OwnTags.DIVERGED)) {
-            session
-                .console()
-                .warn(
-                    "%s is a copy that differs from its source snapshot"
-                        .formatted(names.address(source)));
-          }
-          return Request.of(
-                  new Change.CreateClone(
-                      source.uuid(),
-                      name,
-                      !inactive,
-                      new TreeSet<>(tags.list()),
-                      null,
-                      driverOptions.values()))
-              .saying("'%s' is a clone of '%s'".formatted(name, source.name()));
-        });
+    var wanted = new NewClone(origin, name, !inactive, tags.list(), null, driverOptions.values());
+    return session.print(options, new VolumeService(session.context(options)).createClone(wanted));
   }
 }

@@ -2,12 +2,13 @@ package io.lumeo.cli.storage;
 
 import static io.lumeo.cli.storage.StorageCommands.percent;
 
+import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
-import io.lumeo.cli.storage.StorageSystems.Target;
-import io.lumeo.storage.Address;
+import io.lumeo.service.inventory.InventoryService;
+import io.lumeo.service.inventory.UsageLine;
 import io.lumeo.storage.CommandTarget;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
@@ -16,6 +17,7 @@ import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -32,9 +34,20 @@ import picocli.CommandLine.Parameters;
 /// `lumeo host …`
 @Command(name = "host", synopsisSubcommandLabel = "COMMAND")
 final class HostCommands {
-  private final StorageSession session;
 
-  HostCommands(StorageSession session) {
+  private static final List<Column<UsageLine>> USAGE =
+      List.of(
+          Column.text("NAME", UsageLine::name),
+          Column.number("SIZE", line -> size(line.data())),
+          Column.number("USED", line -> used(line.data())),
+          Column.number("DATA%", line -> percent(line.data())),
+          Column.number("META%", line -> percent(line.metadata())),
+          Column.text("HEALTH", line -> Records.word(line.health().state())),
+          Column.text("UUID", UsageLine::uuid).ifWide());
+
+  private final CliSession session;
+
+  HostCommands(CliSession session) {
     this.session = session;
   }
 
@@ -57,22 +70,27 @@ final class HostCommands {
               description = "The physical devices too.")
           boolean devices)
       throws StorageFailure, IOException {
-    var address = system == null ? null : new Address(system.replaceFirst(":$", ""), "");
-    var target = session.locate(options, address);
-    var found = target.reader().inventory();
-    var complaints = complaints(found, target.commandTarget(options));
+    var host =
+        new InventoryService(session.context(options))
+            .host(system == null ? "" : system.replaceFirst(":$", ""));
+    var found = host.inventory();
+    var complaints = complaints(found, host.commands());
     var printer = session.printer(options);
-    printer.document(found, () -> print(printer, target, found, devices, complaints));
+    printer.document(found, () -> print(printer, host, found, devices, complaints));
   }
 
   private static void print(
-      Printer printer, Target target, Inventory found, boolean devices, List<String> complaints) {
+      Printer printer,
+      InventoryService.Host host,
+      Inventory found,
+      boolean devices,
+      List<String> complaints) {
     if (found.pools().isEmpty()) {
       printer.line(
           "there is no volume group on %s; --host names another host, or a pool of the configuration"
               .formatted(found.system()));
     } else {
-      printer.table(found.pools(), poolColumns(target, found));
+      printer.table(found.pools(), poolColumns(host, found));
     }
     if (!found.volumes().isEmpty()) {
       printer.line("");
@@ -88,7 +106,7 @@ final class HostCommands {
     }
   }
 
-  private static List<Column<Pool>> poolColumns(Target target, Inventory found) {
+  private static List<Column<Pool>> poolColumns(InventoryService.Host host, Inventory found) {
     return List.of(
         Column.text("POOL", found::nameOf),
         Column.text("KIND", pool -> pool.traits().label()),
@@ -101,7 +119,7 @@ final class HostCommands {
             "HEALTH",
             pool ->
                 Objects.requireNonNullElse(
-                    target.usageLevel(pool), Records.word(pool.health().state()))),
+                    host.usageLevels().get(pool.uuid()), Records.word(pool.health().state()))),
         option("DISCARDS", Pool.Options::discards),
         option("ZERO", options -> options.zeroNewBlocks() ? "yes" : "no"),
         option("WHEN FULL", options -> options.errorIfNoSpace() ? "error" : "queue"),
@@ -209,20 +227,16 @@ final class HostCommands {
               description = "Only this pool, volume or snapshot.")
           @Nullable String name)
       throws StorageFailure, IOException {
-    var system = session.locate(options, null).reader();
-    var found = system.inventory();
-    var lines = new ArrayList<UsageLine>();
-    for (var sample : system.usage()) {
-      var line = UsageLine.of(found, sample);
-      if (name == null || name.equals(line.name()) || name.equals(line.uuid())) {
-        lines.add(line);
-      }
-    }
-    if (name != null && lines.isEmpty()) {
-      throw new StorageFailure.NotFound(
-          "nothing is known of the use of %s on %s"
-              .formatted(Printer.oneLine(name), system.name()));
-    }
-    session.printer(options).list(lines, UsageLine.COLUMNS);
+    session
+        .printer(options)
+        .list(new InventoryService(session.context(options)).usage(name), USAGE);
+  }
+
+  private static @Nullable String size(@Nullable Usage usage) {
+    return usage == null ? null : Size.human(usage.sizeBytes());
+  }
+
+  private static @Nullable String used(@Nullable Usage usage) {
+    return usage == null ? null : Size.human(usage.usedBytes());
   }
 }

@@ -1,12 +1,14 @@
 package io.lumeo.cli.storage;
 
-import io.lumeo.cli.Printer;
+import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.DestroyOptions;
+import io.lumeo.cli.PlanText;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.SystemOptions;
+import io.lumeo.service.change.PlanService;
 import io.lumeo.storage.PlanView;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.UnfinishedPlan;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -29,9 +31,9 @@ final class PlanCommands {
           Column.text("TO", plan -> plan.expected().isEmpty() ? null : plan.expected().getFirst()),
           Column.text("HOST", PlanView::host).ifWide());
 
-  private final StorageSession session;
+  private final CliSession session;
 
-  PlanCommands(StorageSession session) {
+  PlanCommands(CliSession session) {
     this.session = session;
   }
 
@@ -42,8 +44,7 @@ final class PlanCommands {
         "A running command's plan is among them while it runs."
       })
   void list(@Mixin SystemOptions options) throws StorageFailure, IOException {
-    var plans = session.locate(options, null).unfinished().stream().map(PlanView::of).toList();
-    session.printer(options).list(plans, COLUMNS);
+    session.printer(options).list(new PlanService(session.context(options)).list(""), COLUMNS);
   }
 
   @Command(name = "show", description = "Shows a plan that has not ended, step by step.")
@@ -51,15 +52,15 @@ final class PlanCommands {
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "PLAN", description = "As 'lumeo plan list' names it.") String id)
       throws StorageFailure, IOException {
-    var half = find(session.locate(options, null).writable().system(), id);
+    var plan = new PlanService(session.context(options)).show("", id);
     var printer = session.printer(options);
     printer.document(
-        PlanView.of(half),
+        plan,
         () -> {
-          PlanText.lines(PlanView.of(half)).forEach(printer::line);
+          PlanText.lines(plan).forEach(printer::line);
           printer.line(
               "%d of %d steps are known to be done"
-                  .formatted(half.stepsDone(), half.plan().steps().size()));
+                  .formatted(plan.stepsDone(), plan.steps().size()));
         });
   }
 
@@ -91,35 +92,6 @@ final class PlanCommands {
 
   private int end(ChangeOptions options, String id, boolean undo)
       throws StorageFailure, IOException {
-    var host = session.locate(options, null).writable();
-    var system = host.system();
-    var half = find(system, id);
-    if (options.dryRun) {
-      return session.printPlans(options, List.of(PlanView.of(half.plan(), system.inventory())));
-    }
-    if (undo) {
-      session
-          .console()
-          .requireConsent(
-              options.isConfirmed(), "what plan %s has done so far is taken back".formatted(id));
-    }
-    var changes = host.changes();
-    return session.settle(
-        options,
-        half.plan(),
-        progress ->
-            undo
-                ? changes.undo(system, host.author(), half, progress)
-                : changes.finish(system, host.author(), half, progress));
-  }
-
-  private static UnfinishedPlan find(StorageSystem system, String id) throws StorageFailure {
-    return system.unfinished().stream()
-        .filter(half -> half.plan().id().equals(id))
-        .findFirst()
-        .orElseThrow(() ->
-            new StorageFailure.NotFound(
-                "there is no unfinished plan %s on %s; see 'lumeo plan list'"
-                    .formatted(Printer.oneLine(id), system.name())));
+    return session.print(options, new PlanService(session.context(options)).settle("", id, undo));
   }
 }

@@ -1,20 +1,23 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.SizeChange;
 import io.lumeo.cli.SystemOptions;
+import io.lumeo.service.SizeChange;
+import io.lumeo.service.inventory.InventoryService;
+import io.lumeo.service.inventory.PoolRow;
+import io.lumeo.service.pool.PoolService;
 import io.lumeo.storage.Address;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.Pool;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -31,9 +34,25 @@ import picocli.CommandLine.Parameters;
 final class PoolCommands {
   private static final String POOL = "[SYSTEM:]POOL; it can be left out where there is only one.";
 
-  private final StorageSession session;
+  private static final List<Column<PoolRow>> COLUMNS =
+      List.of(
+          Column.text("NAME", PoolRow::address),
+          Column.text("STATE", PoolRow::status),
+          Column.number("SIZE", row -> Size.human(row.dataSizeBytes())),
+          Column.number("USED", row -> Size.human(row.dataUsedBytes())),
+          Column.number("DATA%", row -> percent(row.dataUsedBytes(), row.dataSizeBytes())),
+          Column.number("META%", row -> percent(row.metadataUsedBytes(), row.metadataSizeBytes())),
+          Column.number("VOLUMES", PoolRow::volumeCount),
+          Column.number("SNAPSHOTS", PoolRow::snapshotCount),
+          Column.number("TRASH", PoolRow::trashCount),
+          Column.number(
+              "PROVISIONED", row -> String.format(Locale.ROOT, "%.2fx", row.overProvisioning())),
+          Column.text("KIND", PoolRow::kind).ifWide(),
+          Column.text("UUID", PoolRow::uuid).ifWide());
 
-  PoolCommands(StorageSession session) {
+  private final CliSession session;
+
+  PoolCommands(CliSession session) {
     this.session = session;
   }
 
@@ -48,20 +67,11 @@ final class PoolCommands {
               description = "Only this SYSTEM: or pool.")
           @Nullable Address address)
       throws StorageFailure, IOException {
-    var rows =
-        session.list(
-            options,
-            address,
-            (target, names) -> {
-              var pools =
-                  path(address).isEmpty()
-                      ? names.inventory().pools()
-                      : List.of(names.pool(path(address)));
-              return pools.stream()
-                  .map(pool -> PoolRow.of(names, pool, target.usageLevel(pool)))
-                  .toList();
-            });
-    session.printer(options).list(rows, PoolRow.columns(rows));
+    var pools = new InventoryService(session.context(options)).pools(address);
+    if (!pools.hasPool()) {
+      session.sayHowToBegin(options);
+    }
+    session.printer(options).list(pools.rows(), columns(pools.rows()));
   }
 
   @Command(name = "show", description = "Shows everything there is to know of a pool.")
@@ -70,23 +80,8 @@ final class PoolCommands {
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
           @Nullable Address address)
       throws StorageFailure, IOException {
-    Map<String, @Nullable Object> fields =
-        session.read(
-            options,
-            address,
-            (target, names) -> {
-              var pool = StorageCommands.pool(names, path(address), _ -> true);
-              var all =
-                  new LinkedHashMap<String, @Nullable Object>(
-                      Records.fields(PoolRow.of(names, pool, target.usageLevel(pool))));
-              if (pool.usable() == null) {
-                all.remove("usableSizeBytes");
-                all.remove("usableFreeBytes");
-              }
-              target.reader().details(pool.uuid()).forEach(all::putIfAbsent);
-              return all;
-            });
-    session.printer(options).show(fields);
+    var inventory = new InventoryService(session.context(options));
+    session.printer(options).show(inventory.pool(StorageCommands.orDefault(address)));
   }
 
   @Command(
@@ -113,8 +108,8 @@ final class PoolCommands {
       throw new StorageException.InvalidArgument(
           "nothing to extend; give --data or --metadata, for example --data +10G");
     }
-    return session.request(
-        options, address, names -> extension(thinPool(names, address), data, metadata));
+    var pools = new PoolService(session.context(options));
+    return session.print(options, pools.extend(StorageCommands.orDefault(address), data, metadata));
   }
 
   /// `--data` and `--metadata` name the files of a pool in every command. Followed by a size, they
@@ -141,25 +136,6 @@ final class PoolCommands {
       }
       return false;
     }
-  }
-
-  private static Request extension(
-      Pool pool, @Nullable SizeChange data, @Nullable SizeChange metadata) throws StorageException {
-    long dataBytes = pool.data().sizeBytes();
-    long metadataBytes = pool.metadata() == null ? 0 : pool.metadata().sizeBytes();
-    var changes = new ArrayList<Change>();
-    if (data != null) {
-      dataBytes = data.applyTo(dataBytes);
-      changes.add(new Change.ExtendPoolData(pool.uuid(), dataBytes));
-    }
-    if (metadata != null) {
-      metadataBytes = metadata.applyTo(metadataBytes);
-      changes.add(new Change.ExtendPoolMetadata(pool.uuid(), metadataBytes));
-    }
-    var andMetadata =
-        metadataBytes == 0 ? "" : " and %s of metadata".formatted(Size.human(metadataBytes));
-    return Request.of(changes)
-        .saying("the pool has %s of data%s now".formatted(Size.human(dataBytes), andMetadata));
   }
 
   @Command(
@@ -189,38 +165,33 @@ final class PoolCommands {
       throw new StorageException.InvalidArgument(
           "nothing to set; see 'lumeo pool set --help' for what there is");
     }
-    return session.request(
+    var pools = new PoolService(session.context(options));
+    var pool = StorageCommands.orDefault(address);
+    return session.print(
         options,
-        address,
-        names -> {
-          var wanted = settings.change(thinPool(names, address).uuid());
-          return threshold == null
-              ? Request.of(wanted.simplest()).saying("set " + settings)
-              : Request.of(selfExtension(wanted, threshold, step));
-        });
+        threshold == null
+            ? pools.configure(pool, settings.change(), "set " + settings)
+            : pools.autoExtend(pool, settings.change(), threshold, step));
   }
 
-  private static Change selfExtension(Change.SetPoolOptions wanted, int threshold, int step)
-      throws StorageException {
-    if (wanted.hasRareOptions() || wanted.discards() != null || wanted.errorIfNoSpace() != null) {
-      throw new StorageException.InvalidArgument(
-          "--auto-extend-at goes only with --auto-extend-by and --auto-extend-max; set the rest with another command");
+  /// The table's columns. Usable space comes before the sizes if any of those are raw.
+  private static List<Column<PoolRow>> columns(List<PoolRow> rows) {
+    var columns = new ArrayList<>(COLUMNS);
+    if (rows.stream().anyMatch(row -> row.usableFreeBytes() != null)) {
+      columns.add(
+          2,
+          Column.number(
+              "USABLE FREE",
+              row ->
+                  Size.human(
+                      Objects.requireNonNullElse(row.usableFreeBytes(), row.dataFreeBytes()))));
     }
-    return new Change.SetSelfExtension(
-        wanted.pool(),
-        threshold == 0
-            ? null
-            : new Pool.SelfExtension(threshold, step, true, wanted.autoExtendMaximumBytes()));
+    return columns;
   }
 
-  private static Pool thinPool(NameResolver names, @Nullable Address address)
-      throws StorageFailure {
-    return path(address).isEmpty()
-        ? StorageCommands.pool(names, "", Pool::isThin)
-        : names.pool(path(address), "thin pool", Pool::isThin);
-  }
-
-  private static String path(@Nullable Address address) {
-    return address == null ? "" : address.path();
+  private static @Nullable String percent(@Nullable Long part, @Nullable Long whole) {
+    return part == null || whole == null
+        ? null
+        : String.format(Locale.ROOT, "%.1f", 100.0 * part / Math.max(1, whole));
   }
 }

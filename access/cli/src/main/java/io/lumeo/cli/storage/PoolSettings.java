@@ -1,7 +1,7 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.cli.Size;
-import io.lumeo.storage.Change;
+import io.lumeo.service.pool.PoolChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -97,10 +97,12 @@ public final class PoolSettings {
     }
   }
 
-  /// What they change in the pool of that uuid.
-  public Change.SetPoolOptions change(String pool) {
-    return new Change.SetPoolOptions(
-        pool,
+  /// What they change .
+  public PoolChange change() {
+    return new PoolChange(
+        null,
+        null,
+        List.of(),
         bytes(lowWater),
         discard,
         zeroNewBlocks,

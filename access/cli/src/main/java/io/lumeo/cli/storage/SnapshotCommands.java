@@ -1,21 +1,26 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.DestroyOptions;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.Tags;
+import io.lumeo.service.snapshot.NewSnapshot;
+import io.lumeo.service.snapshot.Rollback;
+import io.lumeo.service.snapshot.SnapshotService;
+import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangedExtent;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,9 +37,9 @@ final class SnapshotCommands {
           Column.number("LENGTH", range -> Size.human(range.lengthBytes())),
           Column.text("CHANGE", range -> Records.word(range.kind())));
 
-  private final StorageSession session;
+  private final CliSession session;
 
-  SnapshotCommands(StorageSession session) {
+  SnapshotCommands(CliSession session) {
     this.session = session;
   }
 
@@ -70,25 +75,14 @@ final class SnapshotCommands {
           boolean writable,
       @Mixin Tags tags)
       throws StorageFailure, IOException {
-    var wanted = wanted(words);
-    return session.request(
-        options,
-        words.getFirst(),
-        names -> {
-          var seen = names.inventory();
-          var all = new ArrayList<Change.CreateSnapshot>();
-          for (var one : wanted) {
-            var origin = names.volumeOrSnapshot(one.origin().path());
-            var name = one.name() == null ? seen.snapshotName(origin, seen.takenAt()) : one.name();
-            all.add(
-                new Change.CreateSnapshot(
-                    origin.uuid(), name, store, !inactive, !writable, new TreeSet<>(tags.list())));
-          }
-          var taken =
-              all.stream().map(Change.CreateSnapshot::name).collect(Collectors.joining("', '"));
-          return Request.of(all.size() == 1 ? all.getFirst() : new Change.CreateSnapshots(all))
-              .saying("snapshot '%s' taken".formatted(taken));
-        });
+    var wanted =
+        wanted(words).stream()
+            .map(one ->
+                new NewSnapshot(
+                    one.origin().path(), one.name(), store, !inactive, !writable, tags.list()))
+            .toList();
+    var snapshots = new SnapshotService(session.context(options));
+    return session.print(options, snapshots.create(words.getFirst().system(), wanted));
   }
 
   /// @param name null for one with the time
@@ -141,7 +135,7 @@ final class SnapshotCommands {
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address)
       throws StorageFailure, IOException {
-    new VolumeListing(session, options).show(address, names -> names.snapshot(address.path()));
+    new VolumeListing(session, options).show(VolumeRef.snapshot(address));
   }
 
   @Command(
@@ -160,17 +154,10 @@ final class SnapshotCommands {
           @Nullable Address since)
       throws StorageFailure, IOException {
     requireSameSystem(address, since);
-    var delta =
-        session.read(
-            options,
-            address,
-            (target, names) ->
-                target
-                    .reader()
-                    .delta(
-                        names.snapshot(address.path()).uuid(),
-                        since == null ? null : names.snapshot(since.path()).uuid()));
-    session.printer(options).list(ChangedExtent.of(delta), CHANGES);
+    var changes =
+        new SnapshotService(session.context(options))
+            .changes(address, since == null ? null : since.path());
+    session.printer(options).list(changes, CHANGES);
   }
 
   /// The second address is looked up on the system of the first, where a namesake may be.
@@ -189,14 +176,8 @@ final class SnapshotCommands {
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address,
       @Parameters(paramLabel = "NEW", description = "Its new name.") String newName)
       throws StorageFailure, IOException {
-    return session.request(
-        options,
-        address,
-        names -> {
-          var snapshot = names.snapshot(address.path());
-          StorageCommands.requireShown(names, address, snapshot, false);
-          return StorageCommands.renaming(snapshot, newName);
-        });
+    var volumes = new VolumeService(session.context(options));
+    return session.print(options, volumes.rename(VolumeRef.snapshot(address), newName));
   }
 
   @Command(
@@ -235,29 +216,15 @@ final class SnapshotCommands {
     if (noSafety && safetyName != null) {
       throw new StorageException.InvalidArgument("say either --safety or --no-safety");
     }
-    StorageSession.Lookup<Request> rollback =
-        names -> {
-          var wanted = to == null ? address : to;
-          var snapshot =
-              to == null
-                  ? names.snapshot(address.path())
-                  : names.snapshotOf(names.volume(address.path()), to.path());
-          StorageCommands.requireShown(names, wanted, snapshot, !options.isConfirmed());
-          var volume = to == null ? names.origin(snapshot) : names.volume(address.path());
-          boolean keep = !consume && snapshot.kind() != Volume.Kind.CLASSIC_SNAPSHOT;
-          var seen = names.inventory();
-          var safety =
-              noSafety || safetyName != null ? safetyName : seen.safetyName(volume, seen.takenAt());
-          var summary =
-              safety == null
-                  ? "'%s' is as it was at '%s'".formatted(volume.name(), snapshot.name())
-                  : "'%s' is as it was at '%s'; what it held is kept in the snapshot '%s'"
-                      .formatted(volume.name(), snapshot.name(), safety);
-          return Request.of(new Change.RollBack(volume.uuid(), snapshot.uuid(), keep, safety))
-              .saying(summary);
-        };
+    var wanted =
+        new Rollback(
+            to == null ? address : new Address(address.system(), to.path()),
+            to == null ? null : address.path(),
+            consume ? false : null,
+            !noSafety,
+            safetyName);
     try {
-      return session.request(options, address, rollback);
+      return session.print(options, new SnapshotService(session.context(options)).rollBack(wanted));
     } catch (StorageFailure.OutOfSpace full) {
       if (noSafety) {
         throw full;
@@ -283,6 +250,6 @@ final class SnapshotCommands {
               description = "The snapshot: [SYSTEM:][POOL/]VOLUME@NAME, or its name alone.")
           List<Address> addresses)
       throws StorageFailure, IOException {
-    return options.delete(session, addresses, (names, address) -> names.snapshot(address.path()));
+    return options.delete(session, addresses.stream().map(VolumeRef::snapshot).toList());
   }
 }

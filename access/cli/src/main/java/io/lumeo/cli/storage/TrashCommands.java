@@ -1,18 +1,15 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.DestroyOptions;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.service.volume.TrashService;
 import io.lumeo.storage.Address;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Volume;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,9 +23,9 @@ final class TrashCommands {
   private static final String NAME =
       "Its address, with the name it had or the one it has in the trash.";
 
-  private final StorageSession session;
+  private final CliSession session;
 
-  TrashCommands(StorageSession session) {
+  TrashCommands(CliSession session) {
     this.session = session;
   }
 
@@ -53,14 +50,7 @@ final class TrashCommands {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "NAME", description = NAME) Address address)
       throws StorageFailure, IOException {
-    return session.request(
-        options,
-        address,
-        names -> {
-          var volume = names.trashed(address.path());
-          return Request.of(new Change.RestoreFromTrash(volume.uuid()))
-              .saying("'%s' is back".formatted(formerName(volume)));
-        });
+    return session.print(options, new TrashService(session.context(options)).restore(address));
   }
 
   @Command(
@@ -81,42 +71,13 @@ final class TrashCommands {
     if (all != path.isEmpty()) {
       throw new StorageException.InvalidArgument("say either what to purge, or --all");
     }
-    return all
-        ? purgeAll(options, address)
-        : session.request(
-            options, address, names -> purging(names.inventory(), List.of(names.trashed(path))));
-  }
-
-  private int purgeAll(DestroyOptions options, @Nullable Address system)
-      throws StorageFailure, IOException {
-    var inventory = session.read(options, system, (_, names) -> names.inventory());
-    var trash = inventory.volumes().stream().filter(NameResolver::isTrashed).toList();
-    if (trash.isEmpty()) {
+    var trash = new TrashService(session.context(options));
+    var named = StorageCommands.orDefault(address);
+    var report = all ? trash.purgeAll(named.system()) : trash.purge(named, true);
+    if (report.results().isEmpty()) {
       session.printer(options).done("nothing to do: the trash is empty", List.of());
       return ExitCode.OK.code();
     }
-    var loss = "all in the trash is lost for good: " + listed(trash);
-    return session.request(options, system, _ -> purging(inventory, trash).losing(loss));
-  }
-
-  private static Request purging(Inventory inventory, List<Volume> volumes) {
-    var changes = new ArrayList<Change>();
-    for (var volume : volumes) {
-      boolean isEarly =
-          OwnTags.trashedUntilIn(volume.tags()).filter(inventory.takenAt()::isBefore).isPresent();
-      changes.add(
-          isEarly ? new Change.Delete(volume.uuid(), true) : new Change.Purge(volume.uuid()));
-    }
-    return Request.of(changes).saying(listed(volumes) + " purged");
-  }
-
-  private static String listed(List<Volume> volumes) {
-    return volumes.stream()
-        .map(TrashCommands::formerName)
-        .collect(Collectors.joining("', '", "'", "'"));
-  }
-
-  private static String formerName(Volume volume) {
-    return OwnTags.trashedNameIn(volume.tags()).orElseThrow();
+    return session.print(options, report);
   }
 }

@@ -1,24 +1,25 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.ChangeOptions;
+import io.lumeo.cli.CliSession;
+import io.lumeo.cli.DestroyOptions;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.SizeChange;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.Tags;
+import io.lumeo.service.SizeChange;
+import io.lumeo.service.inventory.InventoryService;
+import io.lumeo.service.volume.NewVolume;
+import io.lumeo.service.volume.Resize;
+import io.lumeo.service.volume.TagEdit;
+import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.Address;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.IncompleteCopies;
-import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Volume;
-import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -30,9 +31,9 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "volume", synopsisSubcommandLabel = "COMMAND")
 final class VolumeCommands {
-  private final StorageSession session;
+  private final CliSession session;
 
-  VolumeCommands(StorageSession session) {
+  VolumeCommands(CliSession session) {
     this.session = session;
   }
 
@@ -79,21 +80,17 @@ final class VolumeCommands {
     int slash = address.path().lastIndexOf('/');
     var pool = address.path().substring(0, Math.max(0, slash));
     var name = address.path().substring(slash + 1);
-    return session.request(
-        options,
-        address,
-        names ->
-            Request.of(
-                    new Change.CreateVolume(
-                        StorageCommands.pool(names, pool, _ -> true).uuid(),
-                        name,
-                        size.bytes(),
-                        new TreeSet<>(tags.list()),
-                        encryption == null ? null : encryption.keyFile,
-                        quota == null ? null : quota.bytes(),
-                        externalOrigin == null ? null : externalOrigin.toAbsolutePath().toString(),
-                        driverOptions.values()))
-                .saying("volume '%s' of %s created".formatted(name, Size.human(size.bytes()))));
+    var wanted =
+        new NewVolume(
+            new Address(address.system(), pool),
+            name,
+            size.bytes(),
+            tags.list(),
+            encryption == null ? null : encryption.keyFile,
+            quota == null ? null : quota.bytes(),
+            externalOrigin == null ? null : externalOrigin.toAbsolutePath().toString(),
+            driverOptions.values());
+    return session.print(options, volumes(options).create(wanted));
   }
 
   private static <T> @Nullable T oneSize(@Nullable T argument, @Nullable T option)
@@ -150,7 +147,7 @@ final class VolumeCommands {
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
       throws StorageFailure, IOException {
-    new VolumeListing(session, options).show(address, names -> volume(names, address));
+    new VolumeListing(session, options).show(VolumeRef.bySyntax(address));
   }
 
   @Command(
@@ -163,20 +160,9 @@ final class VolumeCommands {
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
       throws StorageFailure, IOException {
-    var explanation =
-        session.read(
-            options,
-            address,
-            (target, names) ->
-                target.reader().explain(names.volumeOrSnapshot(address.path()).uuid()));
+    var explanation = new VolumeService(session.context(options)).explain(VolumeRef.any(address));
     var printer = session.printer(options);
     printer.document(explanation, () -> new ExplanationText(explanation, printer).print());
-  }
-
-  /// A snapshot is accepted only where the address says that one is meant.
-  private static Volume volume(NameResolver names, Address address) throws StorageFailure {
-    var path = address.path();
-    return path.contains("@") ? names.snapshot(path) : names.volume(path);
   }
 
   @Command(
@@ -187,28 +173,9 @@ final class VolumeCommands {
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
       throws StorageFailure, IOException {
-    var export =
-        session.read(
-            options,
-            address,
-            (target, names) ->
-                Export.of(
-                    target,
-                    names,
-                    IncompleteCopies.check(names.volumeOrSnapshot(address.path())),
-                    place(target, options)));
+    var export = new InventoryService(session.context(options)).export(address);
     var printer = session.printer(options);
     printer.document(export, () -> export.lines().forEach(printer::line));
-  }
-
-  /// Where a system is, for a command that may be pasted in another folder.
-  private static String place(StorageSystems.Target target, SystemOptions options)
-      throws StorageFailure, IOException {
-    var folder = target.folder();
-    if (folder.isPresent()) {
-      return Words.quoted(folder.get().toAbsolutePath().normalize().toString());
-    }
-    return String.join(" ", options.words().stream().map(Words::quoted).toList());
   }
 
   @Command(
@@ -229,8 +196,9 @@ final class VolumeCommands {
       throw new StorageException.InvalidArgument(
           "say what to set: --tag, --add-tag, --remove-tag or --quota");
     }
-    return session.request(
-        options, address, names -> setting(names.volumeOrSnapshot(address.path()), tags, quota));
+    var quotaBytes = quota == null ? null : quota.bytes();
+    return session.print(
+        options, volumes(options).set(VolumeRef.any(address), tags.edit(), quotaBytes));
   }
 
   /// The options that change tags.
@@ -257,44 +225,10 @@ final class VolumeCommands {
       return all.isEmpty() && add.isEmpty() && remove.isEmpty();
     }
 
-    /// `--tag` leaves Lumeo's own records alone: a hold must not end by it.
-    Change.SetTags of(Volume volume) {
-      var added = new TreeSet<>(add);
-      all.stream().filter(tag -> !tag.isEmpty()).forEach(added::add);
-      var removed = new TreeSet<>(remove);
-      if (!all.isEmpty()) {
-        volume.tags().stream()
-            .filter(tag -> !OwnTags.isRecord(tag) && !added.contains(tag))
-            .forEach(removed::add);
-      }
-      return new Change.SetTags(volume.uuid(), added, removed);
+    @Nullable TagEdit edit() {
+      var named = all.stream().filter(tag -> !tag.isEmpty()).toList();
+      return isEmpty() ? null : new TagEdit(all.isEmpty() ? null : named, add, remove);
     }
-  }
-
-  private static Request setting(Volume volume, TagChange tags, @Nullable Size quota) {
-    var tagging = tags.of(volume);
-    var changes = new ArrayList<Change>();
-    if (quota != null) {
-      changes.add(new Change.SetQuota(volume.uuid(), quota.bytes()));
-    }
-    if (!tags.isEmpty()) {
-      changes.add(tagging);
-    }
-    var after = new TreeSet<>(volume.tags());
-    after.removeAll(tagging.remove());
-    after.addAll(tagging.add());
-
-    long limit =
-        quota == null
-            ? Objects.requireNonNullElse(volume.attributes().quotaBytes(), 0L)
-            : quota.bytes();
-    return Request.of(changes)
-        .saying(
-            "volume '%s' has %s and %s"
-                .formatted(
-                    volume.name(),
-                    OwnTags.inWords(after),
-                    limit == 0 ? "no quota" : "a quota of " + Size.human(limit)));
   }
 
   @Command(name = "rename", description = "Gives a volume another name.")
@@ -304,14 +238,7 @@ final class VolumeCommands {
       @Parameters(paramLabel = "NEW", description = "Its new name, in the same pool.")
           String newName)
       throws StorageFailure, IOException {
-    return session.request(
-        options,
-        address,
-        names -> {
-          var volume = volume(names, address);
-          StorageCommands.requireShown(names, address, volume, false);
-          return StorageCommands.renaming(volume, newName);
-        });
+    return session.print(options, volumes(options).rename(VolumeRef.bySyntax(address), newName));
   }
 
   @Command(
@@ -339,33 +266,13 @@ final class VolumeCommands {
       @Option(names = "--no-shrink", description = "Refuse a size that is less than it has.")
           boolean noShrink)
       throws StorageFailure, IOException {
-    var size = oneSize(sizeArgument, sizeOption);
-    return session.request(
-        options,
-        address,
-        names -> {
-          var volume = IncompleteCopies.check(names.volumeOrSnapshot(address.path()));
-          return size == null
-              ? Request.of(new Change.GrowFileSystem(volume.uuid()))
-              : resizing(volume, size.applyTo(volume.sizeBytes()), volumeOnly, noShrink);
-        });
-  }
-
-  private static Request resizing(Volume volume, long bytes, boolean volumeOnly, boolean noShrink) {
-    var fileSystem = volumeOnly ? Change.WithFileSystem.LEAVE : Change.WithFileSystem.GROW_IF_SEEN;
-    var later = volume.open() ? "; who has it open sees that when it is opened anew" : "";
-    var request =
-        Request.of(
-                bytes < volume.sizeBytes() && !noShrink
-                    ? new Change.ShrinkVolume(volume.uuid(), bytes)
-                    : new Change.ExtendVolume(volume.uuid(), bytes, fileSystem))
-            .saying("volume '%s' has %s now%s".formatted(volume.name(), Size.human(bytes), later));
-    var data = volume.data();
-    boolean mayHideFileSystem = volume.fileSystem() == null && data != null && data.usedBytes() > 0;
-    return bytes > volume.sizeBytes() && !volumeOnly && mayHideFileSystem
-        ? request.hinting(
-            "a file system on it keeps its size; grow that too, with resize2fs or xfs_growfs")
-        : request;
+    var wanted =
+        new Resize(
+            oneSize(sizeArgument, sizeOption),
+            noShrink ? Resize.Direction.GROW : Resize.Direction.EITHER,
+            volumeOnly ? false : null,
+            false);
+    return session.print(options, volumes(options).resize(VolumeRef.any(address), wanted));
   }
 
   @Command(
@@ -379,23 +286,7 @@ final class VolumeCommands {
       @Parameters(paramLabel = "VOLUME", arity = "1..*", description = StorageCommands.VOLUME)
           List<Address> addresses)
       throws StorageFailure, IOException {
-    return options.delete(
-        session, addresses, (names, address) -> toDelete(names, address, options));
-  }
-
-  private static Volume toDelete(NameResolver names, Address address, DeleteOptions options)
-      throws StorageFailure, IOException {
-    try {
-      return volume(names, address);
-    } catch (StorageFailure.NotFound failure) {
-      if (!names.isVolumeOrSnapshot(address.path())) {
-        throw failure;
-      }
-      var words = new ArrayList<>(List.of("lumeo", "snapshot", "delete", address.toString()));
-      words.addAll(options.words());
-      throw new StorageFailure.NotFound(
-          "%s; delete it with: %s".formatted(failure.getMessage(), PlanText.command(words)));
-    }
+    return options.delete(session, addresses.stream().map(VolumeRef::bySyntax).toList());
   }
 
   @Command(
@@ -406,7 +297,10 @@ final class VolumeCommands {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
       throws StorageFailure, IOException {
-    return session.change(
-        options, address, names -> new Change.Trim(names.volumeOrSnapshot(address.path()).uuid()));
+    return session.print(options, volumes(options).trim(VolumeRef.any(address)));
+  }
+
+  private VolumeService volumes(ChangeOptions options) {
+    return new VolumeService(session.context(options));
   }
 }

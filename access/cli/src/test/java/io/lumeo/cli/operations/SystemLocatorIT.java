@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.service.local.LocatedSystem;
+import io.lumeo.service.local.SystemLocator;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +34,7 @@ class SystemLocatorIT {
 
   private SystemLocator locator(String... words) {
     return new SystemLocator(
-        lumeo.surroundings(), CommandLine.populateCommand(new SystemOptions(), words));
+        lumeo.surroundings(), CommandLine.populateCommand(new SystemOptions(), words).selector());
   }
 
   private String nameOf(String system, String... words) throws StorageFailure, IOException {

@@ -1,6 +1,5 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.watch.Watch;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertFix;
 import io.lumeo.alerts.KnownAlert;
@@ -16,22 +15,20 @@ import io.lumeo.problem.ProblemView;
 import io.lumeo.problem.Severity;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
+import io.lumeo.service.server.MonitoringService;
+import io.lumeo.service.server.MonitoringService.SilenceRequest;
+import io.lumeo.service.server.ServedSystems;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for alerts and silences.
-record AlertResources(ManagedSystems managed, ServedSystems systems) implements ResourceGroup {
+public record AlertResources(MonitoringService monitoring, ServedSystems systems)
+    implements ResourceGroup {
   private static final String SILENCES = "/api/v1/silences";
-  private static final int MOST_MATCHERS = 20;
-  private static final int LONGEST_MATCHER = 500;
 
   private static final String[] NARROWED = {"state", "severity", "system"};
 
@@ -90,7 +87,7 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
       @Nullable Double value,
       Map<String, String> labels) {
 
-    static AlertView of(KnownAlert known, Watch watch) {
+    public static AlertView of(KnownAlert known, List<String> commandOptions) {
       var alert = known.alert();
       return new AlertView(
           alert.fingerprint(),
@@ -105,7 +102,7 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
           known.text().title(),
           known.text().meaning(),
           known.text().next(),
-          AlertFix.of(alert, watch.commandOptions()).stream().map(RemedyView::of).toList(),
+          AlertFix.of(alert, commandOptions).stream().map(RemedyView::of).toList(),
           known.since(),
           known.silence().map(Silence::id).orElse(null),
           Double.isFinite(alert.value()) ? Double.valueOf(alert.value()) : null,
@@ -117,8 +114,8 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
     return Answer.ok(
         Page.narrowed(
             call,
-            managed.watch().alerts().stream()
-                .map(known -> AlertView.of(known, managed.watch()))
+            monitoring.alerts().stream()
+                .map(known -> AlertView.of(known, monitoring.commandOptions()))
                 .toList(),
             NARROWED));
   }
@@ -161,40 +158,18 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
   public record RemedyResult(@Nullable ChangeView change, List<RunView> runs) {}
 
   private Answer applyRemedy(Call call) throws StorageFailure, IOException, InterruptedException {
-    var alert = alert(call.segment("alert"));
+    var alert = monitoring.alert(call.segment("alert"));
     var system = alert.system();
     if (!call.caller().reaches(List.of("systems", system))) {
       throw new StorageException.Denied(
           "the token of %s is not for systems/%s, which a remedy changes; ask an administrator for one that is"
               .formatted(call.caller().name(), system));
     }
-    var remedy =
-        AlertFix.of(alert, managed.watch().commandOptions()).stream()
-            .filter(any -> any.id().equals(call.segment("remedy")))
-            .findFirst()
-            .orElseThrow(() ->
-                new StorageException.Busy(
-                    "alert '%s' no longer has the remedy '%s'; look at the alert again"
-                        .formatted(alert.fingerprint(), call.segment("remedy"))));
-    var change = remedy.change();
-    if (change != null) {
-      var made = new ChangeResources(systems).make(call, system, change);
-      if (!call.flag(Route.DRY_RUN)) {
-        managed.watch().checkAgain(alert);
-      }
-      return Answer.ok(new RemedyResult(made, List.of()));
-    }
-    var policy = Objects.requireNonNull(remedy.policy());
-    var runs = new PolicyResources(managed).run(call, policy, List.of(managed.member(system)));
-    return Answer.ok(new RemedyResult(null, runs));
-  }
-
-  private Alert alert(String id) throws StorageException {
-    return managed.watch().alerts().stream()
-        .map(KnownAlert::alert)
-        .filter(any -> any.fingerprint().equals(id))
-        .findFirst()
-        .orElseThrow(() -> new StorageException.NotFound("there is no alert '%s'".formatted(id)));
+    var begun = systems.now();
+    var done =
+        monitoring.applyRemedy(CallRequester.context(systems, call), alert, call.segment("remedy"));
+    var change = done.change() == null ? null : ChangeView.of(done.change(), call.caller(), begun);
+    return Answer.ok(new RemedyResult(change, RunView.ofPolicy(done.runs())));
   }
 
   // --- silences
@@ -214,15 +189,8 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
       boolean isActive,
       boolean isConfigured) {}
 
-  /// A silence: of one alert, or of all that match.
-  ///
-  /// @param alert the id of one
-  /// @param comment why, for whoever wonders
-  public record SilenceRequest(
-      @Nullable String alert, List<String> matchers, Instant until, String comment) {}
-
   private SilenceView view(Silence silence) {
-    var now = managed.now();
+    var now = systems.now();
     return new SilenceView(
         silence.id(),
         silence.matchers().stream().map(LabelMatcher::toString).toList(),
@@ -235,74 +203,16 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
   }
 
   private Answer silences() {
-    return Answer.ok(managed.watch().silences().stream().map(this::view).toList());
+    return Answer.ok(monitoring.silences().stream().map(this::view).toList());
   }
 
   private Answer silence(Call call) throws IOException {
-    var wanted = call.body(SilenceRequest.class);
-    var now = managed.now();
-    if (!wanted.until().isAfter(now)) {
-      throw new StorageException.InvalidArgument(
-          "%s is over; say until when nothing is to be announced".formatted(wanted.until()));
-    }
-    if (wanted.comment().isBlank()) {
-      throw new StorageException.InvalidArgument("say why, for whoever wonders: 'comment'");
-    }
-    var silence =
-        new Silence(
-            UUID.randomUUID().toString(),
-            matchers(wanted),
-            now,
-            wanted.until().truncatedTo(ChronoUnit.MILLIS),
-            call.caller().name(),
-            wanted.comment());
-    managed.watch().silence(silence);
+    var silence = monitoring.silence(call.body(SilenceRequest.class), call.caller().name());
     return Answer.created(SILENCES + "/" + silence.id(), view(silence));
   }
 
-  private List<LabelMatcher> matchers(SilenceRequest wanted) throws StorageException {
-    if ((wanted.alert() == null) == wanted.matchers().isEmpty()) {
-      throw new StorageException.InvalidArgument(
-          "say what is not to be announced: the id of an 'alert', or 'matchers' such as host=\"db1\"");
-    }
-    if (wanted.alert() != null) {
-      return matchers(wanted.alert());
-    }
-    if (wanted.matchers().size() > MOST_MATCHERS
-        || wanted.matchers().stream().anyMatch(text -> text.length() > LONGEST_MATCHER)) {
-      throw new StorageException.InvalidArgument(
-          "a silence has at most %d matchers of %d characters each; make several silences"
-              .formatted(MOST_MATCHERS, LONGEST_MATCHER));
-    }
-    var matchers = new ArrayList<LabelMatcher>();
-    for (var text : wanted.matchers()) {
-      try {
-        matchers.add(LabelMatcher.parse(text));
-      } catch (IllegalArgumentException e) {
-        throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
-      }
-    }
-    return matchers;
-  }
-
-  private List<LabelMatcher> matchers(String id) throws StorageException {
-    var alert = alert(id);
-    var matchers = new ArrayList<LabelMatcher>();
-    matchers.add(new LabelMatcher("alertname", true, false, alert.rule()));
-    alert
-        .labels()
-        .forEach((name, value) -> matchers.add(new LabelMatcher(name, true, false, value)));
-    return matchers;
-  }
-
   private Answer end(Call call) throws IOException {
-    var id = call.segment("silence");
-    if (!managed.watch().endSilence(id)) {
-      throw new StorageException.NotFound(
-          id.startsWith("configuration-")
-              ? "silence '%s' stands in the configuration; take it out there".formatted(id)
-              : "there is no silence '%s'".formatted(id));
-    }
+    monitoring.endSilence(call.segment("silence"));
     return Answer.nothing();
   }
 }

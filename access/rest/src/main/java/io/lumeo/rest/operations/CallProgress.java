@@ -1,10 +1,10 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.http.Call;
-import io.lumeo.storage.Progress;
+import io.lumeo.service.ProgressScope;
 
 /// Reports progress to the caller, and passes on its cancellation.
-final class CallProgress implements Progress {
+final class CallProgress implements ProgressScope {
   private final Call call;
   private long done;
   private long total;

@@ -1,10 +1,10 @@
 package io.lumeo.rest.operations;
 
 import static io.lumeo.rest.operations.SystemResources.SYSTEM;
+import static io.lumeo.rest.operations.SystemResources.address;
+import static io.lumeo.rest.operations.SystemResources.ref;
 import static java.util.Objects.requireNonNull;
 
-import io.lumeo.agent.AdmissionCheck;
-import io.lumeo.agent.ChangeRequest;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
@@ -12,18 +12,29 @@ import io.lumeo.http.Role;
 import io.lumeo.http.Route;
 import io.lumeo.http.Shape;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.storage.Change;
+import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.SizeChange;
+import io.lumeo.service.pool.PoolChange;
+import io.lumeo.service.pool.PoolService;
+import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.snapshot.NewSnapshot;
+import io.lumeo.service.snapshot.Rollback;
+import io.lumeo.service.snapshot.SnapshotService;
+import io.lumeo.service.volume.NewClone;
+import io.lumeo.service.volume.NewVolume;
+import io.lumeo.service.volume.Resize;
+import io.lumeo.service.volume.TagEdit;
+import io.lumeo.service.volume.TrashService;
+import io.lumeo.service.volume.VolumeService;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.Change.StoreSize;
-import io.lumeo.storage.Change.WithFileSystem;
-import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Json;
-import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Volume;
 import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.time.Duration;
@@ -33,12 +44,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The resources that change pools, volumes, snapshots and the trash of any system. Each request
-/// becomes a [Change], which `ChangeService` plans, makes and records in the caller's name.
+/// The resources that change pools, volumes, snapshots and the trash of any system.
 record ChangeResources(ServedSystems systems) implements ResourceGroup {
   private static final String VOLUMES = SYSTEM + "/volumes";
   private static final String VOLUME = VOLUMES + "/{volume}";
@@ -57,10 +66,8 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
 
   private static final long MOST_HOURS = 10 * 8760;
 
-  /// Builds a change from a request and what the system holds.
-  @FunctionalInterface
-  private interface Wish {
-    Change of(NameResolver named, Call call) throws StorageFailure, IOException;
+  private interface Action {
+    ChangeReport apply(ServiceContext context, Call call) throws StorageFailure, IOException;
   }
 
   @Override
@@ -75,12 +82,21 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
             .asking(NOW, "boolean"),
         change("POST", VOLUME + "/rollback", "makes it what a snapshot of it is", this::rollBack)
             .taking(Shape.one(RestoreRequest.class)),
-        action("trim", "returns what its file system has freed", Change.Trim::new),
-        action(
-            "unlock",
+        change(
+            "POST",
+            VOLUME + "/trim",
+            "returns what its file system has freed",
+            (context, call) -> new VolumeService(context).trim(ref(call))),
+        change(
+            "POST",
+            VOLUME + "/unlock",
             "lets what is on an encrypted volume be read",
-            uuid -> new Change.Unlock(uuid, null)),
-        action("lock", "ends that what is on an encrypted volume can be read", Change.Lock::new),
+            (context, call) -> new VolumeService(context).unlock(ref(call), null)),
+        change(
+            "POST",
+            VOLUME + "/lock",
+            "ends that what is on an encrypted volume can be read",
+            (context, call) -> new VolumeService(context).lock(ref(call))),
         change("POST", SNAPSHOTS, "takes a snapshot, or several at one instant", this::snapshots)
             .taking(Shape.oneOrMany(SnapshotRequest.class)),
         change("PATCH", SNAPSHOT, "renames or tags a snapshot, or extends its store", this::update)
@@ -92,76 +108,86 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
                 "PATCH",
                 SYSTEM + "/pools/{pool}",
                 "extends a pool, or changes its settings",
-                (named, call) -> call.body(PoolChange.class).of(pool(named, call)))
+                (context, call) ->
+                    new PoolService(context).update(pool(call), call.body(PoolChange.class)))
             .taking(Shape.one(PoolChange.class)),
         change(
                 "POST",
                 SYSTEM + "/pools/{pool}/messages",
                 "sends a pool one of the kernel's messages",
-                (named, call) ->
-                    new Change.SendPoolMessage(
-                        pool(named, call), call.body(PoolMessage.class).message()))
+                (context, call) ->
+                    new PoolService(context)
+                        .sendMessage(pool(call), call.body(PoolMessage.class).message()))
             .taking(Shape.one(PoolMessage.class)),
         change(
             "POST",
             TRASHED + "/restore",
             "gives something in the trash its name back",
-            (named, call) -> new Change.RestoreFromTrash(inTrash(named, call))),
+            (context, call) -> new TrashService(context).restore(ref(call).address())),
         change(
                 "DELETE",
                 TRASHED,
                 "removes for good what has had its time in the trash",
-                (named, call) ->
-                    call.flag(NOW)
-                        ? new Change.Delete(inTrash(named, call), true)
-                        : new Change.Purge(inTrash(named, call)))
+                (context, call) ->
+                    new TrashService(context).purge(ref(call).address(), call.flag(NOW)))
             .asking(NOW, "boolean"));
   }
 
-  /// A change of a volume that takes no body.
-  private Route action(String verb, String summary, Function<String, Change> ofUuid) {
-    Wish wish = (named, call) -> ofUuid.apply(named.volume(call.segment("volume")).uuid());
-    return change("POST", VOLUME + "/" + verb, summary, wish);
-  }
-
-  private Route change(String method, String template, String summary, Wish wish) {
+  private Route change(String method, String template, String summary, Action action) {
     return Route.of(
-            method, template, summary, call -> Answer.ok(make(call, call.segment("system"), wish)))
+            method,
+            template,
+            summary,
+            call -> {
+              var _ = systems.member(call.segment("system")); // 404 comes before an invalid body
+              var begun = systems.now();
+              return Answer.ok(
+                  ChangeView.of(
+                      action.apply(CallRequester.context(systems, call), call),
+                      call.caller(),
+                      begun));
+            })
         .asking(Route.DRY_RUN, "boolean")
         .asking(SEQUENCE, "integer")
         .giving(Shape.one(ChangeView.class))
         .changingStorage();
   }
 
-  // --- wishes
-
-  private Change volume(NameResolver named, Call call) throws StorageFailure, IOException {
+  private ChangeReport volume(ServiceContext context, Call call)
+      throws StorageFailure, IOException {
     var wanted = call.body(VolumeRequest.class);
     var tags = tags(wanted.tags());
     if (wanted.origin() != null) {
-      return new Change.CreateClone(
-          named.volumeOrSnapshot(wanted.origin()).uuid(),
-          wanted.name(),
-          true,
-          tags,
-          wanted.quotaBytes(),
-          wanted.optionsAsText());
+      return new VolumeService(context)
+          .createClone(
+              new NewClone(
+                  address(call, wanted.origin()),
+                  wanted.name(),
+                  true,
+                  tags,
+                  wanted.quotaBytes(),
+                  wanted.optionsAsText()));
     }
     if (wanted.externalOrigin() != null && !call.caller().role().includes(Role.ADMINISTRATOR)) {
       // Through the volume one reads what the server can, the token of its owner too.
       throw new StorageException.Denied(
           "only an administrator makes a volume over a file of the server; leave out externalOrigin, or ask one");
     }
-    var pool = wanted.pool() == null ? onlyPool(named.inventory()) : named.pool(wanted.pool());
-    return new Change.CreateVolume(
-        pool.uuid(),
-        wanted.name(),
-        requireNonNull(wanted.sizeBytes()),
-        tags,
-        wanted.keyFile(),
-        wanted.quotaBytes(),
-        wanted.externalOrigin(),
-        wanted.optionsAsText());
+    var pool =
+        wanted.pool() == null
+            ? onlyPool(systems.member(call.segment("system")).seen()).uuid()
+            : wanted.pool();
+    return new VolumeService(context)
+        .create(
+            new NewVolume(
+                address(call, pool),
+                wanted.name(),
+                requireNonNull(wanted.sizeBytes()),
+                tags,
+                wanted.keyFile(),
+                wanted.quotaBytes(),
+                wanted.externalOrigin(),
+                wanted.optionsAsText()));
   }
 
   private static Pool onlyPool(Inventory inventory) throws StorageFailure {
@@ -189,16 +215,17 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     return new TreeSet<>(wanted);
   }
 
-  private Change snapshots(NameResolver named, Call call) throws StorageFailure, IOException {
+  private ChangeReport snapshots(ServiceContext context, Call call)
+      throws StorageFailure, IOException {
     var tree = Json.read(call.body().bytes());
-    var snapshots = new ArrayList<Change.CreateSnapshot>();
+    var snapshots = new ArrayList<NewSnapshot>();
     for (var wanted :
         Records.listFromTree(
             tree instanceof List<?> ? tree : Collections.singletonList(tree),
             SnapshotRequest.class)) {
       snapshots.add(
-          new Change.CreateSnapshot(
-              named.volumeOrSnapshot(wanted.origin()).uuid(),
+          new NewSnapshot(
+              wanted.origin(),
               wanted.name(),
               store(wanted),
               true,
@@ -208,7 +235,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     if (snapshots.isEmpty()) {
       throw new StorageFailure.InvalidArgument("the array is empty; name at least one snapshot");
     }
-    return snapshots.size() == 1 ? snapshots.getFirst() : new Change.CreateSnapshots(snapshots);
+    return new SnapshotService(context).create(call.segment("system"), snapshots);
   }
 
   private static @Nullable StoreSize store(SnapshotRequest wanted) {
@@ -218,150 +245,57 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     return wanted.storePercent() == null ? null : new StoreSize.OfOrigin(wanted.storePercent());
   }
 
-  private Change update(NameResolver named, Call call) throws StorageFailure, IOException {
-    var volume = SystemResources.find(named, call);
+  private ChangeReport update(ServiceContext context, Call call)
+      throws StorageFailure, IOException {
+    var volumes = new VolumeService(context);
     var wanted = call.body(VolumeChange.class);
     if (wanted.name() != null) {
-      return new Change.Rename(volume.uuid(), wanted.name());
+      return volumes.rename(ref(call), wanted.name());
     }
-    if (wanted.quotaBytes() != null) {
-      return new Change.SetQuota(volume.uuid(), wanted.quotaBytes());
+    if (wanted.sizeBytes() != null) {
+      var direction =
+          Boolean.TRUE.equals(wanted.shrink()) ? Resize.Direction.SHRINK : Resize.Direction.GROW;
+      var size = new SizeChange(0, wanted.sizeBytes());
+      return volumes.resize(ref(call), new Resize(size, direction, wanted.growFileSystem(), true));
     }
-    return wanted.sizeBytes() == null
-        ? tagged(volume, requireNonNull(wanted.tags()))
-        : resized(volume, wanted.sizeBytes(), wanted);
+    var tags =
+        wanted.tags() == null ? null : new TagEdit(tags(wanted.tags()), List.of(), List.of());
+    return volumes.set(ref(call), tags, wanted.quotaBytes());
   }
 
-  private static Change resized(Volume volume, long sizeBytes, VolumeChange wanted)
-      throws StorageFailure {
-    if (Boolean.TRUE.equals(wanted.shrink())) {
-      return new Change.ShrinkVolume(volume.uuid(), sizeBytes);
-    }
-    if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {
-      return new Change.ExtendSnapshotStore(volume.uuid(), sizeBytes);
-    }
-    var grow = wanted.growFileSystem();
-    // Asking for the current size finishes an interrupted extension.
-    if (sizeBytes == volume.sizeBytes() && (grow == null ? volume.path() != null : grow)) {
-      return new Change.GrowFileSystem(volume.uuid());
-    }
-    var fileSystem =
-        grow == null
-            ? WithFileSystem.GROW_IF_SEEN
-            : grow ? WithFileSystem.GROW : WithFileSystem.LEAVE;
-    return new Change.ExtendVolume(IncompleteCopies.check(volume).uuid(), sizeBytes, fileSystem);
-  }
-
-  private static Change tagged(Volume volume, Collection<String> wanted) throws StorageFailure {
-    var add = tags(wanted);
-    add.removeAll(volume.tags());
-    var remove = new TreeSet<>(volume.tags());
-    remove.removeAll(wanted);
-    remove.removeIf(OwnTags::isRecord);
-    return new Change.SetTags(volume.uuid(), add, remove);
-  }
-
-  private Change delete(NameResolver named, Call call) throws StorageFailure, IOException {
-    var volume = SystemResources.find(named, call);
+  private ChangeReport delete(ServiceContext context, Call call)
+      throws StorageFailure, IOException {
+    var trash = new TrashService(context);
     var hours = call.number(KEEP_HOURS);
     if (call.flag(NOW)) {
       if (hours.isPresent()) {
         throw new StorageException.InvalidArgument(
             "now=true keeps nothing; leave out either it or keepHours");
       }
-      return new Change.Delete(volume.uuid());
+      return trash.delete(List.of(ref(call)));
     }
     if (hours.orElse(0L) > MOST_HOURS) {
       throw new StorageException.InvalidArgument(
           "nothing lies in the trash for %d hours; ask for %d at most, which are ten years"
               .formatted(hours.get(), MOST_HOURS));
     }
-    return new Change.Trash(
-        volume.uuid(), hours.map(Duration::ofHours).orElse(Change.Trash.USUAL_TIME));
+    return trash.trash(List.of(ref(call)), hours.map(Duration::ofHours).orElse(null));
   }
 
-  private static String inTrash(NameResolver named, Call call) throws StorageFailure {
-    return named.trashed(call.segment("volume")).uuid();
-  }
-
-  private Change rollBack(NameResolver named, Call call) throws StorageFailure, IOException {
+  private ChangeReport rollBack(ServiceContext context, Call call)
+      throws StorageFailure, IOException {
     var wanted = call.body(RestoreRequest.class);
-    var volume = named.volume(call.segment("volume"));
-    var snapshot = named.snapshotOf(volume, wanted.snapshot());
-    if (!volume.uuid().equals(snapshot.origin())) {
-      requireReach(call, wanted.snapshot());
-    }
-    return new Change.RollBack(
-        volume.uuid(),
-        snapshot.uuid(),
-        wanted.keepSnapshot() == null
-            ? snapshot.kind() != Volume.Kind.CLASSIC_SNAPSHOT
-            : wanted.keepSnapshot(),
-        Boolean.FALSE.equals(wanted.keepContent())
-            ? null
-            : named.inventory().safetyName(volume, systems.now()));
+    return new SnapshotService(context)
+        .rollBack(
+            new Rollback(
+                address(call, wanted.snapshot()),
+                call.segment("volume"),
+                wanted.keepSnapshot(),
+                !Boolean.FALSE.equals(wanted.keepContent()),
+                null));
   }
 
-  /// A rollback reads the snapshot and may delete it, and the path names only the volume.
-  private static void requireReach(Call call, String snapshot) throws StorageException {
-    var caller = call.caller();
-    if (!caller.reaches(List.of("systems", call.segment("system"), "snapshots", snapshot))) {
-      throw new StorageException.Denied(
-          "%s is a snapshot of another volume, and the token of %s is not for it; ask an administrator for one that is"
-              .formatted(Words.printable(snapshot), caller.name()));
-    }
-  }
-
-  private static String pool(NameResolver named, Call call) throws StorageFailure {
-    return named.pool(call.segment("pool")).uuid();
-  }
-
-  // --- from a wish through a plan to its outcome
-
-  /// Makes a change that is known already, such as the remedy of an alert.
-  ChangeView make(Call call, String system, Change change) throws StorageFailure, IOException {
-    try {
-      return make(call, system, (_, _) -> change);
-    } catch (StorageFailure.InvalidArgument stale) {
-      // The caller gave no value, so the pool has changed since the server chose one.
-      throw new StorageFailure.Moved(stale.getMessage() + "; look at the alert again");
-    }
-  }
-
-  private ChangeView make(Call call, String system, Wish wish) throws StorageFailure, IOException {
-    var host = systems.member(system).setup();
-    ChangeRequest.Wish resolved =
-        seen -> {
-          call.markRecorded(false); // of an earlier plan
-          return wish.of(new NameResolver(seen), call);
-        };
-    var request =
-        new ChangeRequest(host.system(), ManagedSystems.author(call.caller()), resolved)
-            .reportingTo(new CallProgress(call))
-            .confirmedBy(plan -> {
-              call.isDoneBy(plan.id());
-              call.markRecorded(true);
-              return false;
-            });
-    call.number(SEQUENCE).ifPresent(request::atSequence);
-    AdmissionCheck gate =
-        (of, change) -> {
-          var verdict = systems.judge(of, change);
-          call.markRecorded(verdict instanceof AdmissionCheck.Closed);
-          return verdict;
-        };
-    var begun = systems.now();
-    try {
-      var result =
-          systems.changes().guardedBy(gate).dryRun(call.flag(Route.DRY_RUN)).change(request);
-      // A token for some volumes learns nothing of policies.
-      var plan =
-          call.caller().reaches(List.of("policies"))
-              ? systems.view(host.name(), result)
-              : result.view();
-      return ChangeView.of(result, plan, begun);
-    } finally {
-      systems.refresh(host.name(), call);
-    }
+  private static Address pool(Call call) {
+    return address(call, call.segment("pool"));
   }
 }

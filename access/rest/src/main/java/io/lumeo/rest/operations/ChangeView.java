@@ -1,7 +1,9 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.ChangeResult;
+import io.lumeo.http.Caller;
+import io.lumeo.service.ChangeReport;
 import io.lumeo.storage.PlanView;
+import io.lumeo.storage.Records;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +37,19 @@ public record ChangeView(
     UNDONE
   }
 
-  static ChangeView of(ChangeResult ended, PlanView plan, Instant begunAt) {
+  static ChangeView of(ChangeReport report, Caller caller, Instant begunAt) {
+    var ended = report.results().getFirst();
+    var plan = ended.view();
+    // A token for some volumes learns nothing of policies.
+    if (!report.deselections().isEmpty() && caller.reaches(List.of("policies"))) {
+      var notes = new ArrayList<>(plan.notes());
+      for (var lost : report.deselections()) {
+        notes.add(
+            "policy '%s' selects by name, and takes no snapshots of '%s'; change the volumes of that policy"
+                .formatted(lost.policy(), lost.newName()));
+      }
+      plan = Records.with(plan, "notes", notes);
+    }
     if (ended.outcome().isEmpty()) {
       return new ChangeView(plan, Result.WOULD, List.of(), List.of(), List.of(), List.of());
     }

@@ -2,7 +2,6 @@ package io.lumeo.rest.operations;
 
 import static io.lumeo.rest.operations.SystemResources.SYSTEM;
 
-import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterView;
 import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.ScrubView;
@@ -14,6 +13,9 @@ import io.lumeo.http.Role;
 import io.lumeo.http.Route;
 import io.lumeo.http.Shape;
 import io.lumeo.rest.ResourceGroup;
+import io.lumeo.service.cluster.ChosenCluster;
+import io.lumeo.service.cluster.ClusterService;
+import io.lumeo.service.server.ServedSystems;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.List;
@@ -57,7 +59,7 @@ record ClusterResources(ServedSystems systems) implements ResourceGroup {
                 "GET",
                 NODE,
                 "one of them",
-                call -> Answer.ok(cluster(call).node(call.segment("node"))))
+                call -> Answer.ok(cluster(call).status().node(call.segment("node"))))
             .versionedBy("name", "role", "mode")
             .giving(Shape.one(NodeView.class)),
         mode("maintenance", "lets a datanode be stopped for a while", NodeMode.MAINTENANCE),
@@ -107,11 +109,12 @@ record ClusterResources(ServedSystems systems) implements ResourceGroup {
 
   private Answer remove(Call call) throws StorageFailure, IOException {
     cluster(call).remove(call.segment("node"));
-    systems.refresh(call.segment("system"), call);
+
     return Answer.nothing();
   }
 
-  private ClusterAdministration cluster(Call call) throws StorageFailure, IOException {
-    return ClusterAdministration.of(systems.member(call).setup().system());
+  private ClusterService cluster(Call call) throws StorageFailure, IOException {
+    return new ClusterService(
+        ChosenCluster.of(CallRequester.context(systems, call), call.segment("system")));
   }
 }

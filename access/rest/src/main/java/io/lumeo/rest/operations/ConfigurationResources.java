@@ -1,53 +1,41 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
-import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.ConfigurationSource;
 import io.lumeo.configuration.Mistake;
-import io.lumeo.configuration.PolicyEditor;
-import io.lumeo.configuration.ReadResult;
-import io.lumeo.configuration.SourceText;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Role;
 import io.lumeo.http.Route;
 import io.lumeo.http.Shape;
-import io.lumeo.problem.RemedyAction;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.rest.Workers;
+import io.lumeo.service.config.ConfigurationService;
+import io.lumeo.service.config.ConfigurationService.ConfigurationView;
+import io.lumeo.service.server.ServedSystems;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for the configuration and its history.
 ///
 /// The text may hold secret URLs, so only administrators see it; everybody sees diffs, with secrets
 /// masked.
-final class ConfigurationResources implements ResourceGroup {
+record ConfigurationResources(ServedSystems systems) implements ResourceGroup {
   private static final String CONFIGURATION = "/api/v1/configuration";
   private static final String VERSIONS = CONFIGURATION + "/versions";
   private static final String VERSION = VERSIONS + "/{version}";
-  private static final int PATIENCE_SECONDS = 60;
-
-  private final ManagedSystems managed;
-
-  ConfigurationResources(ManagedSystems managed) {
-    this.managed = managed;
-  }
 
   @Override
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", CONFIGURATION, "what operations are told", _ -> configuration())
+        Route.of(
+                "GET",
+                CONFIGURATION,
+                "what operations are told",
+                call -> Answer.ok(service(call).current()))
             .needs(Role.ADMINISTRATOR)
             .giving(Shape.one(ConfigurationView.class)),
         Route.of("PUT", CONFIGURATION, "tells them something else", this::replace)
@@ -58,7 +46,7 @@ final class ConfigurationResources implements ResourceGroup {
             .harmless()
             .taking(Shape.one(CheckRequest.class))
             .giving(Shape.many(Mistake.class)),
-        Route.of("GET", VERSIONS, "what they were told, the latest first", _ -> versions())
+        Route.of("GET", VERSIONS, "what they were told, the latest first", this::versions)
             .giving(Shape.many(VersionView.class)),
         Route.of("GET", VERSION, "one version, with its text", this::version)
             .needs(Role.ADMINISTRATOR)
@@ -70,12 +58,6 @@ final class ConfigurationResources implements ResourceGroup {
             .needs(Role.ADMINISTRATOR)
             .giving(Shape.one(ConfigurationView.class)));
   }
-
-  /// The main file, and what is wrong with it.
-  ///
-  /// @param version the number of the one in force
-  /// @param mistakes that keep the files from being put in force as they are now
-  public record ConfigurationView(String text, int version, List<Mistake> mistakes) {}
 
   /// Another text for the main file.
   ///
@@ -95,121 +77,16 @@ final class ConfigurationResources implements ResourceGroup {
   /// What changed, secrets masked.
   public record DiffView(int from, int to, String diff) {}
 
-  private ConfigurationHistory history() {
-    return ConfigurationHistory.view(managed.state().database());
-  }
-
-  private int latest() {
-    return history().versions().stream().findFirst().map(Version::number).orElse(0);
-  }
-
-  private Answer configuration() throws IOException {
-    return view(managed.files().read(), latest());
-  }
-
-  private static Answer view(List<SourceText> sources, int version) {
-    return Answer.ok(new ConfigurationView(sources.getFirst().text(), version, mistakes(sources)));
-  }
-
-  private static List<Mistake> mistakes(List<SourceText> sources) {
-    // A request is interrupted at its deadline.
-    return switch (new ConfigurationReader().read(sources, Thread.currentThread()::isInterrupted)) {
-      case ReadResult.Valid _ -> List.of();
-      case ReadResult.Refused(var mistakes) -> mistakes;
-    };
-  }
-
-  /// The files with another main one.
-  private List<SourceText> with(String text) throws IOException {
-    var sources = new ArrayList<>(managed.files().read());
-    sources.set(0, new SourceText(sources.getFirst().file(), text));
-    return sources;
-  }
-
   private Answer check(Call call) throws IOException {
-    return Answer.ok(mistakes(with(call.body(CheckRequest.class).text())));
+    return Answer.ok(service(call).check(call.body(CheckRequest.class).text()));
   }
 
   /// An `If-Match` header was checked before, as for every change.
-  private synchronized Answer replace(Call call) throws IOException {
+  private Answer replace(Call call) throws IOException {
     var wanted = call.body(ConfigurationRequest.class);
-    return apply(
-        call, with(wanted.text()), Optional.ofNullable(wanted.comment()).orElse("changed"));
-  }
-
-  /// Makes other files of those in force.
-  @FunctionalInterface
-  interface Edit {
-    Edited of(PolicyEditor editor) throws StorageFailure, IOException;
-  }
-
-  /// @param verb for the history: `add`
-  record Edited(String verb, String policy, List<SourceText> sources) {}
-
-  /// Activates an edit of the policies.
-  ///
-  /// @return the id of the policy
-  synchronized String edit(Call call, Edit edit) throws StorageFailure, IOException {
-    var edited = edit.of(editor());
-    apply(call, edited.sources(), "%s policy '%s'".formatted(edited.verb(), edited.policy()));
-    return edited.policy();
-  }
-
-  /// Operators may edit policies, so that must not activate other edits that an administrator left
-  /// in the files.
-  synchronized PolicyEditor editor() throws IOException {
-    var sources = managed.files().read();
-    if (!history().sources(latest()).equals(Optional.of(sources))) {
-      throw new StorageException.Busy(
-          "the configuration's files have changes that are not in force",
-          RemedyAction.APPLY_CONFIG.of().withInstruction("'{command}' first"));
-    }
-    return new PolicyEditor(sources, managed.configuration());
-  }
-
-  /// Puts other files in force. Nothing is written if they are not right.
-  private Answer apply(Call call, List<SourceText> sources, String comment) throws IOException {
-    if (new ConfigurationReader().read(sources) instanceof ReadResult.Refused(var mistakes)) {
-      throw refused(mistakes);
-    }
-    var before = managed.files().read();
-    managed.files().replace(sources);
-    var change = reload(ManagedSystems.actor(call.caller()), comment);
-    return switch (change) {
-      case ConfigurationSource.Change.Applied(var version, _) -> view(sources, version.number());
-      case ConfigurationSource.Change.Refused(var mistakes) -> {
-        managed.files().replace(before);
-        throw refused(mistakes);
-      }
-    };
-  }
-
-  private static StorageException refused(List<Mistake> mistakes) {
-    return new StorageException.InvalidArgument(
-        mistakes.size() == 1
-            ? "the configuration is refused: %s".formatted(mistakes.getFirst())
-            : "the configuration is refused for %d mistakes; the first is %s"
-                .formatted(mistakes.size(), mistakes.getFirst()));
-  }
-
-  private ConfigurationSource.Change reload(String author, String comment) throws IOException {
-    try {
-      return managed.agent().reload(author, comment).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException _) {
-      throw Workers.stopping();
-    } catch (ExecutionException e) {
-      throw new StorageException.Failed(
-          "the files are written and not in force: " + e.getMessage());
-    } catch (TimeoutException _) {
-      throw new StorageException.Failed(
-          "the files are written and will be in force when what is under way has ended; see the versions");
-    }
-  }
-
-  // --- the past
-
-  private Answer versions() {
-    return Answer.ok(history().versions().stream().map(VersionView::of).toList());
+    return Answer.ok(
+        service(call)
+            .replace(wanted.text(), Objects.requireNonNullElse(wanted.comment(), "changed")));
   }
 
   private static int number(Call call) throws StorageException {
@@ -220,34 +97,32 @@ final class ConfigurationResources implements ResourceGroup {
     return Integer.parseInt(text);
   }
 
-  private List<SourceText> sources(int number) throws StorageException {
-    return history()
-        .sources(number)
-        .orElseThrow(() -> new StorageException.NotFound("there is no version " + number));
-  }
-
-  private Answer version(Call call) throws IOException {
-    var number = number(call);
-    return view(sources(number), number);
+  private Answer version(Call call) throws StorageFailure, IOException {
+    return Answer.ok(service(call).version(number(call)));
   }
 
   /// Since the version before, if no other is named.
-  private Answer diff(Call call) throws IOException {
+  private Answer diff(Call call) throws StorageFailure, IOException {
     var to = number(call);
     var from = call.query("from").orElse(Integer.toString(Math.max(1, to - 1)));
     if (!from.matches("\\d{1,9}")) {
       throw new StorageException.InvalidArgument("'%s' is no version".formatted(from));
     }
     var first = Integer.parseInt(from);
-    var diff = history().diff(first, to);
-    if (diff.isEmpty()) {
-      throw new StorageException.NotFound("there is no version %d or none %d".formatted(first, to));
-    }
-    return Answer.ok(new DiffView(first, to, diff.get()));
+    return Answer.ok(new DiffView(first, to, service(call).diff(first, to)));
   }
 
-  private synchronized Answer rollBack(Call call) throws IOException {
-    var number = number(call);
-    return apply(call, sources(number), "back to version " + number);
+  private Answer rollBack(Call call) throws StorageFailure, IOException {
+    var service = service(call);
+    var active = service.rollBack(number(call), "back to version " + number(call));
+    return Answer.ok(service.version(active.orElseThrow().number()));
+  }
+
+  private Answer versions(Call call) throws StorageFailure, IOException {
+    return Answer.ok(service(call).versions().stream().map(VersionView::of).toList());
+  }
+
+  private ConfigurationService service(Call call) throws IOException {
+    return new ConfigurationService(CallRequester.context(systems, call));
   }
 }

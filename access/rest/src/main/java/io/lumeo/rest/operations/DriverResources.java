@@ -1,8 +1,6 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.Author;
-import io.lumeo.agent.ChangeRequest;
-import io.lumeo.agent.Installation;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Caller;
@@ -15,22 +13,19 @@ import io.lumeo.service.client.DriverBodies.Details;
 import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
 import io.lumeo.service.client.DriverBodies.UnmodifiedExtents;
 import io.lumeo.service.client.InventoryPage;
+import io.lumeo.service.server.RemoteDriverService;
+import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.server.ServerContext;
 import io.lumeo.storage.Change;
-import io.lumeo.storage.ForwardingSystem;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.Volume;
-import io.lumeo.storage.Words;
 import java.io.IOException;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The served pool's [StorageSystem] over HTTP, for commands and agents in other processes.
+/// The served pool's `StorageSystem` over HTTP, for commands and agents in other processes.
 ///
 /// They can ask for any [Change], also one that reads the server's files or sets Lumeo's own tags,
 /// so all of this is for administrators. A client never sends a plan, only the id of one that the
@@ -39,16 +34,12 @@ final class DriverResources implements ResourceGroup {
   private static final String INVENTORY = SystemResources.SYSTEM + "/inventory";
   private static final String PLANS = SystemResources.SYSTEM + "/plans";
 
-  /// A plan older than this many must be made again.
-  private static final int MOST_KEPT = 512;
-
   private final ServedSystems systems;
-
-  /// By id, oldest first. Guarded by itself.
-  private final LinkedHashMap<String, Plan> plans = new LinkedHashMap<>();
+  private final RemoteDriverService driver;
 
   DriverResources(ServedSystems systems) {
     this.systems = systems;
+    this.driver = new RemoteDriverService(systems);
   }
 
   @Override
@@ -61,16 +52,13 @@ final class DriverResources implements ResourceGroup {
                     "GET",
                     INVENTORY + "/{uuid}",
                     "what only its driver knows of a pool or volume",
-                    call -> Answer.ok(new Details(system(call).details(call.segment("uuid")))))
+                    call -> Answer.ok(driver.details(system(call), call.segment("uuid"))))
                 .giving(Shape.one(Details.class)),
             Route.of(
                     "GET",
                     INVENTORY + "/{uuid}/unmodified",
                     "the ranges of a snapshot that are unchanged since its creation",
-                    call ->
-                        Answer.ok(
-                            new UnmodifiedExtents(
-                                system(call).unmodifiedExtents(call.segment("uuid")))))
+                    call -> Answer.ok(driver.unmodified(system(call), call.segment("uuid"))))
                 .giving(Shape.one(UnmodifiedExtents.class)),
             Route.of("GET", PLANS, "the plans that were begun and not ended", this::unfinished)
                 .giving(Shape.one(UnfinishedPlans.class)),
@@ -88,78 +76,41 @@ final class DriverResources implements ResourceGroup {
   }
 
   private Route change(String verb, String summary, Route.Action action) {
-    Route.Action refreshing =
-        call -> {
-          var name = system(call).name();
-          try {
-            return action.answer(call);
-          } finally {
-            systems.refresh(name, call);
-          }
-        };
-    return Route.of("POST", PLANS + "/{plan}/" + verb, summary, refreshing)
+
+    return Route.of("POST", PLANS + "/{plan}/" + verb, summary, action)
         .giving(Shape.one(Outcome.class))
         .changingStorage();
   }
 
-  /// The client has an installation of its own, so it gets the system without this one's.
-  private StorageSystem system(Call call) throws IOException {
-    return Installation.without(systems.served(call).setup().system());
-  }
-
   private Answer unfinished(Call call) throws StorageFailure, IOException {
-    return Answer.ok(new UnfinishedPlans(system(call).unfinished()));
+    return Answer.ok(driver.unfinished(system(call)));
   }
 
   /// A page has all pools, and the next volumes by name.
   private Answer inventory(Call call) throws StorageFailure, IOException {
-    var all = system(call).inventory();
-    var after = call.query("after").orElse("");
-    var page =
-        all.volumes().stream()
-            .filter(volume -> volume.storedName().compareTo(after) > 0)
-            .sorted(Comparator.comparing(Volume::storedName))
-            .limit(Page.limit(call))
-            .toList();
-    return Answer.ok(InventoryPage.of(all, page));
+    return Answer.ok(
+        driver.inventory(system(call), call.query("after").orElse(""), Page.limit(call)));
   }
 
   private Answer plan(Call call) throws StorageFailure, IOException {
-    var plan = system(call).planFromLastLook(call.body(Change.class));
-    synchronized (plans) {
-      plans.put(plan.id(), plan);
-      if (plans.size() > MOST_KEPT) {
-        plans.pollFirstEntry();
-      }
-    }
-    return Answer.ok(plan);
+    return Answer.ok(driver.plan(system(call), call.body(Change.class)));
   }
 
   /// The owner's rules are the client's to apply: it has made them part of its plan.
   private Answer apply(Call call) throws StorageFailure, IOException {
-    var plan = kept(call.segment("plan"));
-    var planned =
-        new ForwardingSystem(system(call)) {
-          @Override
-          public Plan planFromLastLook(Change change) {
-            return plan;
-          }
-        };
-    var request =
-        new ChangeRequest(planned, author(call), _ -> plan.change())
-            .reportingTo(new CallProgress(call))
-            .confirmedBy(_ -> {
-              call.isDoneBy(plan.id());
-              call.markRecorded(true);
-              return true;
-            });
-    claim(call, "verb").ifPresent(request::recordedAs);
-    return Answer.ok(systems.changes().change(request).outcome().orElseThrow());
+    var context =
+        new ServerContext(
+            systems,
+            author(call),
+            new CallRequester(call, false, Optional.empty()),
+            Optional.empty());
+    return Answer.ok(
+        driver.apply(context, system(call), call.segment("plan"), claim(call, "verb")));
   }
 
   /// The actor is always the authenticated caller; whom it acts for stands in the reason.
   private static Author author(Call call) {
-    var caller = ManagedSystems.author(call.caller());
+    var caller = CallRequester.author(call.caller());
     return claim(call, "reason")
         .map(reason -> new Author(caller.actor(), caller.source(), "on behalf of " + reason))
         .orElse(caller);
@@ -170,30 +121,13 @@ final class DriverResources implements ResourceGroup {
     return call.query(name).filter(_ -> call.caller().via() == Caller.Via.OWNER);
   }
 
-  private Plan kept(String id) throws StorageFailure {
-    synchronized (plans) {
-      var plan = plans.get(id);
-      if (plan == null) {
-        throw new StorageFailure.Moved(
-            "the server does not know plan %s: it is old, or was made before the server started; plan again"
-                .formatted(Words.printable(id)));
-      }
-      return plan;
-    }
+  private Answer settle(Call call, boolean finish) throws StorageFailure, IOException {
+    return Answer.ok(
+        driver.settle(
+            CallRequester.context(systems, call), system(call), call.segment("plan"), finish));
   }
 
-  private Answer settle(Call call, boolean finish) throws StorageFailure, IOException {
-    var system = system(call);
-    var id = call.segment("plan");
-    var half = system.unfinished().stream().filter(one -> one.plan().id().equals(id)).findFirst();
-    if (half.isEmpty()) {
-      return Answer.ok(Outcome.ended(id));
-    }
-    call.markRecorded(true);
-    var author = ManagedSystems.author(call.caller());
-    return Answer.ok(
-        finish
-            ? systems.changes().finish(system, author, half.get(), new CallProgress(call))
-            : systems.changes().undo(system, author, half.get(), new CallProgress(call)));
+  private static String system(Call call) {
+    return call.segment("system");
   }
 }

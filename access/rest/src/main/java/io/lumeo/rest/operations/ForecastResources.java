@@ -4,12 +4,7 @@ import io.lumeo.agent.watch.ForecastView;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
-import io.lumeo.forecasts.Bucket;
-import io.lumeo.forecasts.Forecast;
 import io.lumeo.forecasts.Measure;
-import io.lumeo.forecasts.Resolution;
-import io.lumeo.forecasts.Samples;
-import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Route;
@@ -18,6 +13,11 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.operations.AlertResources.AlertView;
+import io.lumeo.service.server.ManagedSystems;
+import io.lumeo.service.server.Member;
+import io.lumeo.service.server.MonitoringService;
+import io.lumeo.service.server.MonitoringService.Series;
+import io.lumeo.service.server.ServedSystems;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -33,10 +33,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for measurements, forecasts and what needs attention.
-record ForecastResources(ManagedSystems managed, String version) implements ResourceGroup {
+record ForecastResources(
+    ManagedSystems managed, ServedSystems systems, MonitoringService monitoring, String version)
+    implements ResourceGroup {
   private static final int USUAL_POINTS = 300;
   private static final int MOST_POINTS = 2000;
-  private static final int POINTS_AHEAD = 24;
 
   @Override
   public List<Route> routes() {
@@ -123,11 +124,11 @@ record ForecastResources(ManagedSystems managed, String version) implements Reso
   private Answer overview() {
     var now = managed.now();
     var needs = new ArrayList<Need>();
-    var statuses = managed.watch().statuses();
+    var statuses = systems.statuses();
     var status = statuses.overall();
-    managed.watch().alerts().stream()
+    monitoring.alerts().stream()
         .filter(known -> known.status() != Status.OK && known.silence().isEmpty())
-        .map(known -> AlertView.of(known, managed.watch()))
+        .map(known -> AlertView.of(known, monitoring.commandOptions()))
         .map(Need::of)
         .forEach(needs::add);
     var inventories = new ArrayList<Inventory>();
@@ -190,7 +191,7 @@ record ForecastResources(ManagedSystems managed, String version) implements Reso
   }
 
   private @Nullable ForecastView earliest(List<Inventory> inventories) {
-    return views(inventories).stream()
+    return monitoring.forecasts(inventories).stream()
         .filter(view -> view.fullAt() != null && !view.isAverted())
         .min(Comparator.comparing(view -> Objects.requireNonNull(view.fullAt())))
         .orElse(null);
@@ -199,48 +200,19 @@ record ForecastResources(ManagedSystems managed, String version) implements Reso
   // --- when things are full
 
   private Answer forecasts(Call call) throws IOException {
-    return Answer.ok(views(managed.inventories(call.query("system"))));
+    return Answer.ok(monitoring.forecasts(managed.inventories(call.query("system"))));
   }
-
-  private List<ForecastView> views(List<Inventory> inventories) {
-    return inventories.stream()
-        .flatMap(inventory ->
-            managed.watch().fillings(inventory.system()).stream()
-                .map(filling ->
-                    ForecastView.of(
-                        inventory.system(),
-                        inventory.nameOf(filling.uuid()).orElse(filling.uuid()),
-                        filling)))
-        .toList();
-  }
-
-  // --- what was measured
-
-  /// What was measured of one thing.
-  ///
-  /// @param points seconds since 1970, and the value then
-  /// @param forecast seconds since 1970; what it is below in one of ten cases, in half, in nine of
-  ///   ten
-  public record Series(
-      String measure, String unit, List<List<Double>> points, List<List<Double>> forecast) {}
 
   private Answer series(Call call) throws IOException {
     var system = wanted(call, "system");
-    var uuid = uuid(managed.member(system).seen(), wanted(call, "object"));
+    var uuid = monitoring.uuidOf(system, wanted(call, "object"));
     var measure = call.word("measure", Measure.class, "'%s' is not measured; it is one of %s");
-    var key = new SeriesKey(system, uuid, measure.orElse(Measure.DATA_USED));
+
     var now = managed.now();
     var to = instant(call, "to").orElse(now);
     var from = instant(call, "from").orElse(to.minus(Duration.ofDays(7)));
-    var count = points(call);
-    var resolution = Resolution.fitting(from, now);
-    var history = Samples.openToRead(managed.state().database()).history(key, from, to, resolution);
     return Answer.ok(
-        new Series(
-            Records.word(key.measure()),
-            Records.word(key.measure().unit()),
-            thinned(history, count),
-            ahead(key, now.plus(Duration.between(from, to).dividedBy(2)))));
+        monitoring.series(system, uuid, measure.orElse(Measure.DATA_USED), from, to, points(call)));
   }
 
   private static String wanted(Call call, String name) throws StorageException {
@@ -248,23 +220,6 @@ record ForecastResources(ManagedSystems managed, String version) implements Reso
         .orElseThrow(() ->
             new StorageException.InvalidArgument(
                 "query parameter '%s' is missing".formatted(name)));
-  }
-
-  private static String uuid(Inventory inventory, String object) throws StorageException {
-    for (var pool : inventory.pools()) {
-      if (object.equals(pool.uuid()) || object.equals(inventory.nameOf(pool))) {
-        return pool.uuid();
-      }
-    }
-    for (var volume : inventory.volumes()) {
-      if (object.equals(volume.uuid())
-          || object.equals(volume.name())
-          || object.equals(inventory.nameOf(volume))) {
-        return volume.uuid();
-      }
-    }
-    throw new StorageException.NotFound(
-        "%s has nothing that is called '%s'".formatted(inventory.system(), object));
   }
 
   private static Optional<Instant> instant(Call call, String name) throws InvalidJson {
@@ -281,33 +236,5 @@ record ForecastResources(ManagedSystems managed, String version) implements Reso
           "'%s' points are not possible; ask for 1 to %d".formatted(text, MOST_POINTS));
     }
     return Integer.parseInt(text);
-  }
-
-  /// So many points at most, each the last of those it stands for.
-  private static List<List<Double>> thinned(List<Bucket> history, int count) {
-    var step = Math.max(1, Math.ceilDiv(history.size(), count));
-    var points = new ArrayList<List<Double>>();
-    for (var i = history.size() - 1; i >= 0; i -= step) {
-      var sample = history.get(i).sample();
-      points.add(List.of((double) sample.at().getEpochSecond(), sample.value()));
-    }
-    return points.reversed();
-  }
-
-  private List<List<Double>> ahead(SeriesKey key, Instant until) {
-    var outlook = managed.watch().outlooks().get(key.system());
-    if (outlook == null
-        || !(outlook.outlook(key.uuid(), key.measure()).orElse(null) instanceof Forecast forecast)
-        || !forecast.from().isBefore(until)) {
-      return List.of();
-    }
-    var step = Duration.between(forecast.from(), until).dividedBy(POINTS_AHEAD);
-    var points = new ArrayList<List<Double>>();
-    for (var i = 0; i <= POINTS_AHEAD; i++) {
-      var at = forecast.from().plus(step.multipliedBy(i));
-      var band = forecast.at(at);
-      points.add(List.of((double) at.getEpochSecond(), band.low(), band.likely(), band.high()));
-    }
-    return points;
   }
 }

@@ -1,28 +1,22 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.AdmissionCheck;
-import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.Migration;
 import io.lumeo.agent.runs.MigrationStatus;
 import io.lumeo.agent.runs.MigrationStatus.State;
 import io.lumeo.agent.runs.Migrator;
-import io.lumeo.agent.runs.Migrator.Sides;
 import io.lumeo.agent.runs.MovedVolume;
-import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.HostSettings;
-import io.lumeo.configuration.PolicyEditor;
-import io.lumeo.configuration.SourceText;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Role;
 import io.lumeo.http.Route;
 import io.lumeo.http.Shape;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.rest.operations.ConfigurationResources.Edited;
-import io.lumeo.storage.NameResolver;
+import io.lumeo.service.backup.MigrationService;
+import io.lumeo.service.backup.MigrationService.CancelledMigration;
+import io.lumeo.service.server.ManagedSystems;
+import io.lumeo.service.server.ServedSystems;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
@@ -32,7 +26,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
@@ -51,7 +44,6 @@ final class MigrationResources implements ResourceGroup {
 
   private final ManagedSystems managed;
   private final ServedSystems systems;
-  private final ConfigurationResources configuration;
 
   /// By the id of the migration. Viewers must not load the hosts, so a status is found out once for
   /// each poll of the host that has the volume.
@@ -62,11 +54,9 @@ final class MigrationResources implements ResourceGroup {
 
   private record Known(Migration migration, PollResult poll, MigrationStatus status) {}
 
-  MigrationResources(
-      ManagedSystems managed, ServedSystems systems, ConfigurationResources configuration) {
+  MigrationResources(ManagedSystems managed, ServedSystems systems) {
     this.managed = managed;
     this.systems = systems;
-    this.configuration = configuration;
   }
 
   /// The body that starts a migration.
@@ -91,11 +81,6 @@ final class MigrationResources implements ResourceGroup {
       }
     }
   }
-
-  /// A cancelled migration.
-  ///
-  /// @param notes what stays behind
-  public record CancelledMigration(String migration, List<String> notes) {}
 
   @Override
   public List<Route> routes() {
@@ -161,7 +146,7 @@ final class MigrationResources implements ResourceGroup {
 
   private MigrationStatus look(Call call, Migration migration) throws IOException {
     try {
-      return sides(call, migration).status();
+      return service(call).status(migration);
     } catch (StorageFailure _) {
       return MigrationStatus.of(migration, State.UNKNOWN); // the alert about its copy says why
     }
@@ -169,132 +154,57 @@ final class MigrationResources implements ResourceGroup {
 
   private Answer start(Call call) throws StorageFailure, IOException, InterruptedException {
     var wanted = call.body(MigrationRequest.class);
-    var names = new NameResolver(managed.member(wanted.system()).setup().system().outline());
+    var volume = new Address(managed.member(wanted.system()).name(), wanted.volume());
     var target =
         new Migrator.Target(
             managed.member(wanted.to()).settings(),
             Optional.empty(),
             Optional.ofNullable(wanted.pool()),
             wanted.name());
-    var schedule = Objects.requireNonNullElse(wanted.schedule(), Migrator.USUAL_SCHEDULE);
-    var migrator = migrator(call, false);
-    var proposal = migrator.propose(names, wanted.volume(), target, schedule, new Random());
+    var schedule = Objects.requireNonNullElse(wanted.schedule(), MigrationService.DEFAULT_SCHEDULE);
+    var started = service(call).start(volume, target, schedule);
+    var migration = started.migration();
     if (call.flag(Route.DRY_RUN)) {
-      migrator.checkAddable(proposal);
-      return would("migration.start", proposal.sides(), proposal.warnings());
+      return would("migration.start", migration, started.summary());
     }
-    var sides = migrator.start(proposal);
-    migrator.snapshot(sides);
-    refresh(call, sides); // which wakes the agent
-    var migration = sides.migration();
     return Answer.created(MIGRATIONS + "/" + migration.id(), status(call, migration));
   }
 
   private Answer finish(Call call) throws StorageFailure, IOException, InterruptedException {
-    var patience = Duration.ofSeconds(call.count(WAIT, LONGEST_WAIT_SECONDS).orElse(0));
-    var sides = sides(call, find(call));
+    var timeout = Duration.ofSeconds(call.count(WAIT, LONGEST_WAIT_SECONDS).orElse(0));
+    var migration = find(call);
     if (call.flag(Route.DRY_RUN)) {
-      migrator(call, false).rehearse(sides, patience.isPositive());
-      return would("migration.finish", sides, List.of());
+      service(call).finish(migration, Optional.empty(), timeout);
+      return would("migration.finish", migration, migration.policy().title());
     }
-    finishing.add(sides.migration().id());
+    finishing.add(migration.id());
     try {
-      return Answer.ok(migrator(call, true).finish(sides, Optional.empty(), patience));
+      return Answer.ok(service(call).finish(migration, Optional.empty(), timeout).orElseThrow());
     } finally {
-      finishing.remove(sides.migration().id());
-      refresh(call, sides);
+      finishing.remove(migration.id());
     }
   }
 
   private Answer cancel(Call call) throws StorageFailure, IOException, InterruptedException {
-    var sides = sides(call, find(call));
-    if (call.flag(Route.DRY_RUN)) {
-      migrator(call, false).checkRemovable(sides.migration());
-      return would("migration.cancel", sides, List.of());
-    }
-    try {
-      var left = migrator(call, true).cancel(sides);
-      return Answer.ok(new CancelledMigration(sides.migration().id(), left));
-    } finally {
-      refresh(call, sides);
-    }
+    var migration = find(call);
+    var cancelled = service(call).cancel(migration, migration.id());
+    return call.flag(Route.DRY_RUN)
+        ? would("migration.cancel", migration, migration.policy().title())
+        : Answer.ok(cancelled);
   }
 
-  private static Answer would(String verb, Sides sides, List<String> warnings) {
-    var migration = sides.migration();
+  private static Answer would(String verb, Migration migration, String summary) {
     return Answer.ok(
         new RunView(
-            sides.source().name(),
+            migration.source().host().text(),
             verb,
             migration.source().name().text(),
             RunView.Result.WOULD,
-            migration.policy().title() + CopyRun.suffix(warnings),
+            summary,
             List.of()));
   }
 
-  private void refresh(Call call, Sides sides) throws IOException {
-    managed.refresh(sides.source().name(), call);
-    if (sides.migration().settings().host().isEmpty()) {
-      managed.refresh(sides.target().name(), call);
-    }
-  }
-
-  private Sides sides(Call call, Migration migration) throws StorageFailure, IOException {
-    return Sides.of(new AgentSite(call, false), managed.configuration(), migration);
-  }
-
-  private Migrator migrator(Call call, boolean recordsItself) {
-    return new Migrator(
-        new AgentSite(call, recordsItself),
-        ManagedSystems.author(call.caller()),
-        managed.state().time(),
-        new CallProgress(call));
-  }
-
-  /// This server's agent, for one request.
-  private final class AgentSite implements Migrator.Site {
-    private final Call call;
-
-    /// Whether the work writes the request's outcome into the audit record.
-    private final boolean recordsItself;
-
-    AgentSite(Call call, boolean recordsItself) {
-      this.call = call;
-      this.recordsItself = recordsItself;
-    }
-
-    @Override
-    public PolicyEditor editor() throws IOException {
-      return configuration.editor();
-    }
-
-    @Override
-    public void edit(String verb, String policy, Migrator.Edit edit)
-        throws StorageFailure, IOException {
-      configuration.edit(call, editor -> new Edited(verb, policy, edit.of(editor)));
-    }
-
-    @Override
-    public void checkWritable(List<SourceText> sources) throws StorageFailure, IOException {
-      managed.files().checkReplaceable(sources);
-    }
-
-    @Override
-    public HostSetup open(Configuration ignored, HostSettings host) {
-      return managed.agent().setup(host);
-    }
-
-    @Override
-    public AdmissionCheck guards(Sides sides) {
-      return systems::judge;
-    }
-
-    @Override
-    public <T> T within(Sides sides, Migrator.Work<RunContext, T> work)
-        throws StorageFailure, IOException, InterruptedException {
-      call.markRecorded(recordsItself);
-      return work.with(
-          new RunContext(sides.source(), managed.state(), managed.watch(), () -> false));
-    }
+  private MigrationService service(Call call) throws IOException {
+    return MigrationService.of(CallRequester.context(systems, call), "", "");
   }
 }

@@ -3,11 +3,8 @@ package io.lumeo.rest.operations;
 import static io.lumeo.rest.operations.SystemResources.SYSTEM;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.driver.ClusterAdministration;
-import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileVersion;
-import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.HttpProblem;
@@ -17,7 +14,11 @@ import io.lumeo.http.Shape;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.s3.AccessKeyView;
 import io.lumeo.s3.AccessKeys;
-import io.lumeo.s3.Buckets;
+import io.lumeo.service.cluster.AccessKeyService;
+import io.lumeo.service.cluster.ChosenCluster;
+import io.lumeo.service.cluster.ObjectService;
+import io.lumeo.service.cluster.ObjectService.BucketView;
+import io.lumeo.service.server.ServedSystems;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -25,8 +26,6 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -37,11 +36,6 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
   private static final String FILES = SYSTEM + "/files";
   private static final String KEYS = SYSTEM + "/keys";
   private static final Duration MAX_KEY_LIFETIME = Duration.ofDays(36_500);
-
-  /// A bucket.
-  ///
-  /// @param createdAt null for a top-level directory that was not created as a bucket
-  public record BucketView(String name, @Nullable Instant createdAt, boolean keepsVersions) {}
 
   /// A bucket to create.
   public record BucketRequest(String name) {}
@@ -75,15 +69,11 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
                 "GET",
                 BUCKETS,
                 "lists the S3 buckets of a cluster",
-                withFiles((_, files) -> listBuckets(files)))
+                call -> Answer.ok(objects(call).buckets()))
             .giving(Shape.many(BucketView.class)),
-        Route.of("POST", BUCKETS, "creates a bucket", withFiles(this::createBucket))
+        Route.of("POST", BUCKETS, "creates a bucket", this::createBucket)
             .taking(Shape.one(BucketRequest.class)),
-        Route.of(
-                "DELETE",
-                BUCKETS + "/{bucket}",
-                "deletes an empty bucket",
-                withFiles(this::deleteBucket))
+        Route.of("DELETE", BUCKETS + "/{bucket}", "deletes an empty bucket", this::deleteBucket)
             .needs(Role.ADMINISTRATOR),
         Route.of("GET", FILES, "lists a directory of a cluster", this::listFiles)
             .asking("prefix", "string")
@@ -93,9 +83,9 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
                 "GET",
                 FILES + "/{file}",
                 "shows a file, by its id",
-                withFiles((call, files) -> Answer.ok(FileView.of(file(call, files)))))
+                call -> Answer.ok(FileView.of(objects(call).file(fileId(call)))))
             .giving(Shape.one(FileView.class)),
-        Route.of("GET", FILES + "/{file}/download", "downloads a file", withFiles(this::download))
+        Route.of("GET", FILES + "/{file}/download", "downloads a file", this::download)
             .audited()
             .needs(Role.ADMINISTRATOR)
             .within(Route.LONG_DEADLINE)
@@ -104,19 +94,12 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
             "DELETE",
             FILES + "/{file}",
             "deletes a file, by the rule of its directory",
-            withFiles(this::deleteFile)),
-        Route.of(
-                "GET",
-                KEYS,
-                "lists the S3 access keys",
-                withFiles((_, files) -> Answer.ok(keys(files).list())))
+            this::deleteFile),
+        Route.of("GET", KEYS, "lists the S3 access keys", call -> Answer.ok(keys(call).list()))
             .needs(Role.ADMINISTRATOR)
             .giving(Shape.many(AccessKeyView.class)),
         Route.of(
-                "POST",
-                KEYS,
-                "creates an access key, and returns its secret once",
-                withFiles(this::createKey))
+                "POST", KEYS, "creates an access key, and returns its secret once", this::createKey)
             .needs(Role.ADMINISTRATOR)
             .taking(Shape.one(AccessKeyRequest.class))
             .giving(Shape.one(AccessKeys.Issued.class)),
@@ -124,37 +107,19 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
                 "POST",
                 KEYS + "/{key}/confirm",
                 "enables a key that a restore has suspended",
-                withFiles(this::confirmKey))
+                this::confirmKey)
             .needs(Role.ADMINISTRATOR),
-        Route.of("DELETE", KEYS + "/{key}", "revokes an access key", withFiles(this::revokeKey))
+        Route.of("DELETE", KEYS + "/{key}", "revokes an access key", this::revokeKey)
             .needs(Role.ADMINISTRATOR));
   }
 
-  private interface FileAction {
-    Answer answer(Call call, FileStore files) throws IOException, StorageFailure;
-  }
-
-  private Route.Action withFiles(FileAction action) {
-    return call -> cluster(call).withFiles("access the files", files -> action.answer(call, files));
-  }
-
-  private Answer listBuckets(FileStore files) throws IOException {
-    var buckets = buckets(files);
-    var views = new ArrayList<BucketView>();
-    for (var bucket : buckets.all().entrySet()) {
-      var createdAt = bucket.getValue().equals(Instant.EPOCH) ? null : bucket.getValue();
-      views.add(new BucketView(bucket.getKey(), createdAt, buckets.keepsVersions(bucket.getKey())));
-    }
-    return Answer.ok(views);
-  }
-
-  private Answer createBucket(Call call, FileStore files) throws IOException {
-    buckets(files).add(call.body(BucketRequest.class).name());
+  private Answer createBucket(Call call) throws StorageFailure, IOException {
+    objects(call).createBucket(call.body(BucketRequest.class).name());
     return Answer.nothing();
   }
 
-  private Answer deleteBucket(Call call, FileStore files) throws IOException {
-    buckets(files).remove(call.segment("bucket"));
+  private Answer deleteBucket(Call call) throws StorageFailure, IOException {
+    objects(call).deleteBucket(call.segment("bucket"));
     return Answer.nothing();
   }
 
@@ -167,7 +132,7 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
             call.query("after").orElse(""),
             0,
             call.count("limit", FileQuery.MAX_LIMIT).orElse(FileQuery.MAX_LIMIT));
-    var page = cluster(call).listFiles(query, false);
+    var page = objects(call).list(query);
     var next = page.next();
     return Answer.ok(
         new DirectoryPage(
@@ -177,54 +142,42 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
   }
 
   /// Always an attachment: a browser must not run a stored page with the console's session.
-  private Answer download(Call call, FileStore files) throws IOException, StorageFailure {
-    var cluster = cluster(call);
-    var file = file(call, files);
+  private Answer download(Call call) throws IOException, StorageFailure {
+    var objects = objects(call);
+    var file = objects.file(fileId(call));
     var name = file.path().substring(file.path().lastIndexOf('/') + 1);
     var encoded =
         URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20").replace("*", "%2A");
-    return Answer.flowing("application/octet-stream", out -> send(cluster, file, out))
+    return Answer.flowing("application/octet-stream", out -> send(objects, file, out))
         .keeping(FileView.of(file))
         .with("Content-Security-Policy", "sandbox; default-src 'none'")
         .with("Content-Length", Long.toString(file.sizeBytes()))
         .with("Content-Disposition", "attachment; filename*=UTF-8''" + encoded);
   }
 
-  private static void send(ClusterAdministration cluster, FileVersion file, OutputStream out)
+  private static void send(ObjectService objects, FileVersion file, OutputStream out)
       throws IOException {
     try {
-      cluster.withFiles(
-          "access the files",
-          files -> {
-            try (var content = files.read(file, 0, file.sizeBytes())) {
-              return content.transferTo(out);
-            }
-          });
+      objects.download(file, out);
     } catch (StorageFailure failure) {
       throw HttpProblem.of(failure);
     }
   }
 
-  private Answer deleteFile(Call call, FileStore files) throws IOException {
-    var file = file(call, files);
-    files.delete(file.path(), new Precondition.HasEtag(file.etag()));
+  private Answer deleteFile(Call call) throws StorageFailure, IOException {
+    objects(call).delete(fileId(call));
     return Answer.nothing();
   }
 
-  /// An id names one version, so a caller with an old listing cannot delete a newer file.
-  private static FileVersion file(Call call, FileStore files) throws IOException {
+  private static long fileId(Call call) throws IOException {
     var text = call.segment("file");
     if (!text.matches("\\d{1,18}")) {
       throw new StorageException.InvalidArgument("name a file by the id that its listing shows");
     }
-    long id = Long.parseLong(text);
-    return files
-        .version(id)
-        .filter(file -> file.latest() && !file.deleteMarker())
-        .orElseThrow(() -> FileVersion.notFound(id));
+    return Long.parseLong(text);
   }
 
-  private Answer createKey(Call call, FileStore files) throws IOException {
+  private Answer createKey(Call call) throws StorageFailure, IOException {
     var wanted = call.body(AccessKeyRequest.class);
     var seconds = wanted.validForSeconds();
     if (seconds != null && (seconds < 1 || seconds > MAX_KEY_LIFETIME.toSeconds())) {
@@ -232,7 +185,7 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
           "'validForSeconds' must be between one second and 100 years");
     }
     var issued =
-        keys(files)
+        keys(call)
             .create(
                 wanted.name(),
                 wanted.role(),
@@ -241,27 +194,25 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
     return Answer.ok(issued).keeping(issued.key());
   }
 
-  private Answer confirmKey(Call call, FileStore files) throws IOException {
-    var keys = keys(files);
-    keys.confirm(keys.named(call.segment("key")));
+  private Answer confirmKey(Call call) throws StorageFailure, IOException {
+    keys(call).confirm(call.segment("key"));
     return Answer.nothing();
   }
 
-  private Answer revokeKey(Call call, FileStore files) throws IOException {
-    var keys = keys(files);
-    keys.revoke(keys.named(call.segment("key")));
+  private Answer revokeKey(Call call) throws StorageFailure, IOException {
+    keys(call).revoke(call.segment("key"));
     return Answer.nothing();
   }
 
-  private static Buckets buckets(FileStore files) {
-    return new Buckets(files, InstantSource.system());
+  private ObjectService objects(Call call) throws StorageFailure, IOException {
+    return new ObjectService(cluster(call));
   }
 
-  private static AccessKeys keys(FileStore files) {
-    return new AccessKeys(files, InstantSource.system());
+  private AccessKeyService keys(Call call) throws StorageFailure, IOException {
+    return new AccessKeyService(cluster(call));
   }
 
-  private ClusterAdministration cluster(Call call) throws StorageFailure, IOException {
-    return ClusterAdministration.of(systems.member(call).setup().system());
+  private ChosenCluster cluster(Call call) throws StorageFailure, IOException {
+    return ChosenCluster.of(CallRequester.context(systems, call), call.segment("system"));
   }
 }

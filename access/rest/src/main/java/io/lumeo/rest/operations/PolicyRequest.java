@@ -1,7 +1,6 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.configuration.PolicyChange;
-import io.lumeo.configuration.Selector;
 import io.lumeo.storage.Records;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,7 +39,7 @@ public record PolicyRequest(
     }
   }
 
-  PolicyChange change(List<Selector> selectors) {
+  PolicyChange change() {
     var counts = new LinkedHashMap<String, Integer>();
     if (retention != null) {
       Records.fields(retention)
@@ -50,6 +49,6 @@ public record PolicyRequest(
             }
           });
     }
-    return new PolicyChange(selectors, schedule, zone, title, keep, counts, paused);
+    return new PolicyChange(List.of(), schedule, zone, title, keep, counts, paused);
   }
 }

@@ -1,15 +1,10 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.AgentState;
-import io.lumeo.agent.RunContext;
 import io.lumeo.agent.runs.CopyStatus;
-import io.lumeo.agent.runs.GrowthExplanation;
-import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.runs.NextRun;
 import io.lumeo.agent.runs.PolicyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
-import io.lumeo.agent.runs.RunNow;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Selector;
 import io.lumeo.http.Answer;
@@ -25,6 +20,10 @@ import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.operations.PolicyView.CopyView;
 import io.lumeo.rest.operations.PolicyView.RetentionView;
+import io.lumeo.service.policy.PolicyRunService;
+import io.lumeo.service.policy.PolicyService;
+import io.lumeo.service.server.ManagedSystems;
+import io.lumeo.service.server.ServedSystems;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -41,7 +40,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for policies, their runs, retention and growth.
-record PolicyResources(ManagedSystems managed) implements ResourceGroup {
+record PolicyResources(ManagedSystems managed, ServedSystems systems) implements ResourceGroup {
   static final String POLICIES = "/api/v1/policies";
   static final String POLICY = POLICIES + "/{policy}";
 
@@ -56,7 +55,7 @@ record PolicyResources(ManagedSystems managed) implements ResourceGroup {
   @Override
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", POLICIES, "the policies", _ -> policies())
+        Route.of("GET", POLICIES, "the policies", this::policies)
             .giving(Shape.many(PolicyView.class)),
         Route.of(
                 "POST",
@@ -66,7 +65,7 @@ record PolicyResources(ManagedSystems managed) implements ResourceGroup {
             .harmless()
             .taking(Shape.one(PreviewRequest.class))
             .giving(Shape.one(PreviewView.class)),
-        Route.of("GET", POLICY, "one policy", call -> Answer.ok(view(call.segment("policy"))))
+        Route.of("GET", POLICY, "one policy", call -> Answer.ok(view(call, call.segment("policy"))))
             .versionedBy(SETTINGS.toArray(String[]::new))
             .giving(Shape.one(PolicyView.class)),
         Route.of(
@@ -78,27 +77,21 @@ record PolicyResources(ManagedSystems managed) implements ResourceGroup {
             .asking("system", "string")
             .paged()
             .giving(Shape.many(RetentionLine.class)),
-        Route.of("GET", "/api/v1/growth", "what grows, and why or why not", _ -> growth())
+        Route.of("GET", "/api/v1/growth", "what grows, and why or why not", this::growth)
             .giving(Shape.many(GrowthView.class)));
   }
 
-  private Answer policies() {
-    return Answer.ok(
-        managed.configuration().policies().stream()
-            .map(ResolvedPolicy::of)
-            .map(this::view)
-            .toList());
+  private Answer policies(Call call) throws StorageFailure, IOException {
+    var views = new ArrayList<PolicyView>();
+    for (var policy : managed.configuration().policies()) {
+      views.add(view(call, policy.id()));
+    }
+    return Answer.ok(views);
   }
 
-  private ResolvedPolicy find(String id) throws StorageFailure {
-    return ResolvedPolicy.of(managed.configuration().policy(id));
-  }
-
-  PolicyView view(String id) throws StorageFailure {
-    return view(find(id));
-  }
-
-  private PolicyView view(ResolvedPolicy terms) {
+  PolicyView view(Call call, String id) throws StorageFailure, IOException {
+    var terms = ResolvedPolicy.of(managed.configuration().policy(id));
+    var status = new PolicyService(CallRequester.context(systems, call)).status(id);
     var settings = terms.settings();
     var rules = settings.retention();
     return new PolicyView(
@@ -119,8 +112,8 @@ record PolicyResources(ManagedSystems managed) implements ResourceGroup {
             rules.minimum()),
         settings.volumes().stream().map(Selector::toString).toList(),
         selected(terms),
-        PolicyStatus.of(managed.state().runs(), managed.configuration(), settings).lastRun(),
-        copies(terms),
+        status.lastRun(),
+        copies(terms, status),
         NextRun.of(terms.id(), terms.timetable(), managed.now(), RUNS_SHOWN));
   }
 
@@ -135,11 +128,12 @@ record PolicyResources(ManagedSystems managed) implements ResourceGroup {
   }
 
   /// Queued ones too, so that the caller sees its request.
-  private List<CopyView> copies(ResolvedPolicy terms) {
+  private List<CopyView> copies(ResolvedPolicy terms, PolicyStatus status) {
     var views = new ArrayList<CopyView>();
     for (var member : managed.members()) {
       var standings =
-          CopyStatus.of(managed.state().runs(), terms.settings(), member.name()).stream()
+          status.copies().stream()
+              .filter(copy -> copy.from().equals(member.name()))
               .collect(Collectors.toMap(CopyStatus::copies, standing -> standing));
       boolean selects =
           member
@@ -196,6 +190,7 @@ record PolicyResources(ManagedSystems managed) implements ResourceGroup {
   }
 
   private static RetentionPolicy retention(@Nullable RetentionView wanted) {
+
     if (wanted == null) {
       return RetentionPolicy.standard("preview");
     }
@@ -239,35 +234,8 @@ record PolicyResources(ManagedSystems managed) implements ResourceGroup {
   // --- a policy that runs now
 
   private Answer run(Call call) throws StorageFailure, IOException, InterruptedException {
-    return Answer.ok(run(call, call.segment("policy"), managed.members()));
-  }
-
-  /// Runs a policy on these systems in the caller's name, or says what that would do.
-  List<RunView> run(Call call, String policy, List<Member> members)
-      throws StorageFailure, IOException, InterruptedException {
-    var terms = find(policy);
-    var state =
-        managed.state().askedBy(ManagedSystems.actor(call.caller()), call.flag(Route.DRY_RUN));
-    var lines = new ArrayList<RunView>();
-    for (var member : members) {
-      lines.addAll(run(member, terms, state));
-      managed.refresh(member.name(), call);
-    }
-    return lines;
-  }
-
-  /// An unreachable system does not stop the others.
-  private List<RunView> run(Member member, ResolvedPolicy terms, AgentState state)
-      throws IOException, InterruptedException {
-    try {
-      var context = new RunContext(member.setup(), state, managed.watch(), () -> false);
-      var ended = RunNow.run(context, terms, context.system().outline());
-      var lines = new ArrayList<>(RunView.of(member.name(), "snapshot.create", ended.made()));
-      lines.addAll(RunView.of(member.name(), "snapshot.delete", ended.deleted()));
-      return lines;
-    } catch (StorageFailure | StorageException failure) {
-      return List.of(RunView.failed(member.name(), "policy.run", failure));
-    }
+    var runs = new PolicyRunService(CallRequester.context(systems, call));
+    return Answer.ok(RunView.ofPolicy(runs.run(call.segment("policy")).results()));
   }
 
   // --- what becomes of snapshots
@@ -303,26 +271,16 @@ record PolicyResources(ManagedSystems managed) implements ResourceGroup {
     }
   }
 
-  private Answer retention(Call call) throws IOException {
+  private Answer retention(Call call) throws StorageFailure, IOException {
+
     var wanted = call.query("policy");
-    var policies =
-        managed.configuration().policiesAndCopies().stream()
-            .filter(policy -> wanted.isEmpty() || policy.id().equals(wanted.get()))
-            .map(ResolvedPolicy::of)
-            .toList();
-    if (wanted.isPresent() && policies.isEmpty()) {
-      throw new StorageException.NotFound("there is no policy '%s'".formatted(wanted.get()));
-    }
-    return Page.of(
-        call,
-        managed.inventories(call.query("system")).stream()
-            .flatMap(inventory ->
-                RetentionExplanation.of(policies, inventory, managed.now()).lines().stream())
+    var runs = new PolicyRunService(CallRequester.context(systems, call).on(call.query("system")));
+    var lines =
+        runs.retention(wanted.orElse(null)).rows().stream()
             .filter(line -> wanted.isEmpty() || wanted.get().equals(line.policy()))
             .map(RetentionLine::of)
-            .toList(),
-        RetentionLine::place,
-        Comparator.naturalOrder());
+            .toList();
+    return Page.of(call, lines, RetentionLine::place, Comparator.naturalOrder());
   }
 
   // --- what grows
@@ -348,20 +306,16 @@ record PolicyResources(ManagedSystems managed) implements ResourceGroup {
       String reason,
       List<String> hints) {}
 
-  private Answer growth() {
-    var rules = managed.configuration().growth();
-    var lines = new ArrayList<GrowthView>();
-    for (var seen : managed.inventories()) {
-      GrowthItem.of(seen.system(), seen, rules, managed.watch())
-          .forEach(item -> lines.add(view(seen.system(), item)));
-    }
-    return Answer.ok(lines);
+  private Answer growth(Call call) throws StorageFailure, IOException {
+    var runs = new PolicyRunService(CallRequester.context(systems, call));
+    return Answer.ok(runs.growth().rows().stream().map(PolicyResources::view).toList());
   }
 
-  private GrowthView view(String system, GrowthItem item) {
-    var explained = GrowthExplanation.of(system, item, managed.now());
+  private static GrowthView view(PolicyRunService.Growth growth) {
+    var item = growth.item();
+    var explained = growth.explanation();
     return new GrowthView(
-        system,
+        explained.host(),
         item.name(),
         Records.word(item.facts().target()),
         item.settings().name(),

@@ -14,6 +14,7 @@ import io.lumeo.http.Shape;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Workers;
+import io.lumeo.service.server.MonitoringService;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -25,7 +26,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for the audit record and reports.
-final class RecordResources implements ResourceGroup {
+public final class RecordResources implements ResourceGroup {
   private static final String AUDIT = "/api/v1/audit";
   private static final String REPORTS = "/api/v1/reports";
   private static final long USUAL_LIMIT = 100;
@@ -36,10 +37,10 @@ final class RecordResources implements ResourceGroup {
   private static final String REPORT_POLICY =
       "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
 
-  private final ManagedSystems managed;
+  private final MonitoringService monitoring;
 
-  RecordResources(ManagedSystems managed) {
-    this.managed = managed;
+  RecordResources(MonitoringService monitoring) {
+    this.monitoring = monitoring;
   }
 
   @Override
@@ -90,7 +91,7 @@ final class RecordResources implements ResourceGroup {
       List<List<String>> commands,
       long durationMillis,
       String hash) {
-    static AuditView of(AuditRecord item) {
+    public static AuditView of(AuditRecord item) {
       var entry = item.entry();
       return new AuditView(
           item.sequence(),
@@ -137,7 +138,7 @@ final class RecordResources implements ResourceGroup {
             call.number("after").map(OptionalLong::of).orElse(OptionalLong.empty()),
             call.query("text"),
             (int) limit);
-    var page = managed.state().audit().search(query).stream().map(AuditView::of).toList();
+    var page = monitoring.searchAudit(query).stream().map(AuditView::of).toList();
     return page.size() < limit
         ? Answer.ok(page)
         : Answer.ok(page)
@@ -155,7 +156,7 @@ final class RecordResources implements ResourceGroup {
 
   private Answer verify() throws IOException {
     return Answer.ok(
-        switch (managed.state().audit().verify()) {
+        switch (monitoring.verifyAudit()) {
           case Verification.Intact intact ->
               new VerificationView(
                   true,
@@ -185,7 +186,7 @@ final class RecordResources implements ResourceGroup {
   public record ReportRequest(@Nullable String report, @Nullable Integer days) {}
 
   private Answer reports() {
-    return Answer.ok(managed.watch().reports().stream().map(ReportView::of).toList());
+    return Answer.ok(monitoring.reports().stream().map(ReportView::of).toList());
   }
 
   private Answer report(Call call) throws IOException {
@@ -205,13 +206,13 @@ final class RecordResources implements ResourceGroup {
 
   /// One at a time: a report reads the history of everything.
   private synchronized MadeReport make(Optional<String> name, Duration period) throws IOException {
-    return Workers.call(() -> managed.watch().makeReport(name, period, managed.now()));
+    return Workers.call(() -> monitoring.createReport(name, period));
   }
 
   private Answer page(Call call) throws IOException {
     var id = call.segment("report");
     var report =
-        managed.watch().reports().stream()
+        monitoring.reports().stream()
             .filter(any -> any.id().equals(id))
             .findFirst()
             .orElseThrow(

@@ -2,6 +2,10 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.pools.OpenPool;
 import io.lumeo.rest.ResourceGroup;
+import io.lumeo.service.server.ManagedSystems;
+import io.lumeo.service.server.MonitoringService;
+import io.lumeo.service.server.ServedPoolService;
+import io.lumeo.service.server.ServedSystems;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -21,7 +25,10 @@ public final class Resources {
             new ObjectStorageResources(systems));
     return pool.isEmpty()
         ? all
-        : join(all, new ServedPoolResources(systems, pool.get()), new DriverResources(systems));
+        : join(
+            all,
+            new ServedPoolResources(new ServedPoolService(systems, pool.get())),
+            new DriverResources(systems));
   }
 
   /// What only a server with an agent has.
@@ -29,17 +36,17 @@ public final class Resources {
   /// @param version of this program
   public static ResourceGroup ofAgent(
       ManagedSystems managed, ServedSystems systems, String version) {
-    var configuration = new ConfigurationResources(managed);
-    var policies = new PolicyResources(managed);
+    var policies = new PolicyResources(managed, systems);
+    var monitoring = new MonitoringService(managed);
     return join(
-        new SnapshotResources(managed, systems),
-        new ForecastResources(managed, version),
+        new SnapshotResources(systems),
+        new ForecastResources(managed, systems, monitoring, version),
         policies,
-        new PolicyChangeResources(managed, policies, configuration),
-        new MigrationResources(managed, systems, configuration),
-        new AlertResources(managed, systems),
-        new RecordResources(managed),
-        configuration);
+        new PolicyChangeResources(systems, policies),
+        new MigrationResources(managed, systems),
+        new AlertResources(monitoring, systems),
+        new RecordResources(monitoring),
+        new ConfigurationResources(systems));
   }
 
   private static ResourceGroup join(ResourceGroup... groups) {

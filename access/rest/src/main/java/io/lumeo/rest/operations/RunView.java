@@ -1,8 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.runs.RunReport;
-import io.lumeo.storage.Plan;
+import io.lumeo.service.OperationResult;
 import java.util.List;
 
 /// The result of one operation.
@@ -27,31 +25,25 @@ public record RunView(
     FAILED
   }
 
-  static List<RunView> of(String host, String verb, RunReport report) {
-    return report.lines().stream()
-        .map(line -> of(host, verb, line.object(), line.result()))
-        .toList();
+  /// @param verb used unless the result has its own
+  static RunView of(String verb, OperationResult done) {
+    var result =
+        switch (done.status()) {
+          case DONE -> Result.DONE;
+          case PLANNED, WOULD, UP_TO_DATE -> Result.WOULD;
+          case REFUSED, SKIPPED -> Result.REFUSED;
+          case FAILED -> Result.FAILED;
+        };
+    return new RunView(
+        done.host(),
+        done.verb().isEmpty() ? verb : done.verb(),
+        done.object(),
+        result,
+        done.message(),
+        done.commands());
   }
 
-  static RunView of(String host, String verb, String object, ActionResult result) {
-    var commands =
-        result instanceof ActionResult.Would(var plan)
-            ? plan.steps().stream().map(Plan.Step::arguments).toList()
-            : List.<List<String>>of();
-    return new RunView(host, verb, object, kind(result), result.words(), commands);
-  }
-
-  /// For a host that could not be read.
-  static RunView failed(String host, String verb, Exception why) {
-    return new RunView(host, verb, "", Result.FAILED, String.valueOf(why.getMessage()), List.of());
-  }
-
-  private static Result kind(ActionResult result) {
-    return switch (result) {
-      case ActionResult.Done _ -> Result.DONE;
-      case ActionResult.Would _ -> Result.WOULD;
-      case ActionResult.Refused _, ActionResult.Unsupported _ -> Result.REFUSED;
-      case ActionResult.Failed _ -> Result.FAILED;
-    };
+  static List<RunView> ofPolicy(List<OperationResult> results) {
+    return results.stream().map(result -> of("policy.run", result)).toList();
   }
 }

@@ -7,18 +7,17 @@ import io.lumeo.http.Route;
 import io.lumeo.http.Shape;
 import io.lumeo.pools.AllocationView;
 import io.lumeo.pools.ExportView;
-import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.StatusView;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.service.client.DriverBodies;
+import io.lumeo.service.server.ServedPoolService;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /// The resources that only the served pool has: its driver's details, and its NBD exports.
-record ServedPoolResources(ServedSystems systems, OpenPool volumes) implements ResourceGroup {
+record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
   private static final String POOL = SystemResources.SYSTEM + "/pools/{pool}";
   private static final String EXPORTS = SystemResources.SYSTEM + "/exports";
 
@@ -32,7 +31,7 @@ record ServedPoolResources(ServedSystems systems, OpenPool volumes) implements R
                 "GET",
                 POOL + "/details",
                 "its files, mode and counters",
-                call -> Answer.ok(pool(call)))
+                call -> Answer.ok(served.pool(call.segment("system"), call.segment("pool"))))
             .giving(Shape.one(io.lumeo.pools.PoolView.class)),
         Route.of("GET", POOL + "/status", "the kernel's status line", this::status)
             .giving(Shape.one(StatusView.class)),
@@ -43,49 +42,36 @@ record ServedPoolResources(ServedSystems systems, OpenPool volumes) implements R
                 "GET",
                 EXPORTS,
                 "what is served",
-                call -> Page.of(call, exports(call), ExportView::name, Comparator.naturalOrder()))
+                call ->
+                    Page.of(
+                        call,
+                        served.exports(call.segment("system")),
+                        ExportView::name,
+                        Comparator.naturalOrder()))
             .paged()
             .giving(Shape.many(ExportView.class)),
         Route.of("GET", EXPORTS + "/{export}", "one export, and who uses it", this::export)
             .giving(Shape.one(ExportView.class)));
   }
 
-  /// Takes no inventory: this is asked for every second.
-  private io.lumeo.pools.PoolView pool(Call call) throws IOException {
-    systems.served(call);
-    var pool = volumes.pool();
-    var name = call.segment("pool");
-    if (!List.of(pool.name(), pool.uuid(), DriverBodies.OWN).contains(name)) {
-      throw new StorageException.NotFound(
-          "there is no pool '%s'; the pool here is '%s'".formatted(name, pool.name()));
-    }
-    return pool;
-  }
-
   private Answer status(Call call) throws IOException {
-    pool(call);
-    return Answer.ok(volumes.status());
+    return Answer.ok(served.status(call.segment("system"), call.segment("pool")));
   }
 
   private Answer allocation(Call call) throws IOException {
-    pool(call);
     var parts = call.query("parts").orElse(USUAL_PARTS);
     try {
-      return Answer.ok(volumes.allocation(Integer.parseInt(parts)));
+      return Answer.ok(
+          served.allocation(call.segment("system"), call.segment("pool"), Integer.parseInt(parts)));
     } catch (NumberFormatException e) {
       throw new StorageException.InvalidArgument(
           "'%s' parts are not possible; give a number".formatted(parts));
     }
   }
 
-  private List<ExportView> exports(Call call) throws IOException {
-    systems.served(call);
-    return volumes.exports();
-  }
-
   private Answer export(Call call) throws IOException {
     var name = call.segment("export");
-    var exports = exports(call);
+    var exports = served.exports(call.segment("system"));
     for (var export : exports) {
       if (export.name().equals(name)) {
         return Answer.ok(export);

@@ -1,38 +1,30 @@
 package io.lumeo.rest.operations;
 
+import static io.lumeo.rest.operations.SystemResources.ref;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.RunContext;
-import io.lumeo.agent.runs.CopyRun;
-import io.lumeo.agent.runs.CopyTarget;
-import io.lumeo.agent.runs.SnapshotOperations;
-import io.lumeo.agent.runs.VerificationRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
-import io.lumeo.http.Caller;
 import io.lumeo.http.Role;
 import io.lumeo.http.Route;
 import io.lumeo.http.Shape;
-import io.lumeo.problem.RemedyAction;
 import io.lumeo.rest.ResourceGroup;
-import io.lumeo.storage.IncompleteCopies;
-import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.backup.CopyDestination;
+import io.lumeo.service.backup.CopyService;
+import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.snapshot.RestoreService;
+import io.lumeo.service.snapshot.SnapshotService;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Volume;
-import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URLEncoder;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -45,15 +37,13 @@ final class SnapshotResources implements ResourceGroup {
   private static final String SNAPSHOT = SystemResources.SYSTEM + "/snapshots/{snapshot}";
   private static final String BYTES = "application/octet-stream";
   private static final int LONGEST_PATH = 4095;
-
-  private final ManagedSystems managed;
   private final ServedSystems systems;
 
   /// The volume and target pool of each running copy: two would write to the same partial copy.
   private final Set<String> copying = ConcurrentHashMap.newKeySet();
 
-  SnapshotResources(ManagedSystems managed, ServedSystems systems) {
-    this.managed = managed;
+  SnapshotResources(ServedSystems systems) {
+
     this.systems = systems;
   }
 
@@ -110,130 +100,39 @@ final class SnapshotResources implements ResourceGroup {
             .giving(Shape.other(BYTES)));
   }
 
-  /// A snapshot as it is found before something is done with it.
-  private record Found(HostSetup host, Inventory inventory, Volume snapshot) {
-    String name() {
-      return inventory.nameOf(snapshot);
-    }
-  }
-
-  private Found find(Call call) throws StorageFailure, IOException {
-    var host = systems.member(call).setup();
-    var inventory = host.system().inventory();
-    return new Found(
-        host,
-        inventory,
-        IncompleteCopies.check(new NameResolver(inventory).snapshot(call.segment("snapshot"))));
-  }
-
-  /// The same for an action that records itself from here on.
-  private Found begin(Call call) throws StorageFailure, IOException {
-    var found = find(call);
-    call.markRecorded(true);
-    return found;
-  }
-
   private Answer hold(Call call) throws StorageFailure, IOException {
     var by = call.body(HoldRequest.class).by();
-    var found = begin(call);
-    var result = restores(call.caller()).hold(found.host(), found.snapshot(), by);
-    return answer("snapshot.hold", found, result);
+    return answer(
+        "snapshot.hold",
+        new SnapshotService(context(call)).hold(ref(call).address(), by).results());
   }
 
   private Answer release(Call call) throws StorageFailure, IOException {
-    var found = begin(call);
-    var result =
-        restores(call.caller()).release(found.host(), found.snapshot(), call.segment("by"));
-    return answer("snapshot.release", found, result);
-  }
-
-  private SnapshotOperations restores(Caller caller) {
-    var recorder = managed.state().recorder();
-    return new SnapshotOperations(
-        managed.state().changes(), recorder, ManagedSystems.actor(caller), caller.from());
+    var report =
+        new SnapshotService(context(call)).release(ref(call).address(), call.segment("by"), false);
+    return answer("snapshot.release", report.results());
   }
 
   private Answer verify(Call call) throws StorageFailure, IOException, InterruptedException {
-    var progress = new CallProgress(call);
-    var found = begin(call);
-    var context = new RunContext(found.host(), managed.state(), managed.watch(), () -> false);
-    var actor = ManagedSystems.actor(call.caller());
     var result =
-        new VerificationRun(context, progress)
-            .verify(actor, found.snapshot().uuid(), found.name(), List.of(), Optional.empty());
-    if (!result.isGood() && progress.isCancelled()) {
-      throw new InterruptedIOException(result.words());
+        new SnapshotService(context(call))
+            .verify(ref(call).address(), List.of(), Optional.empty())
+            .results()
+            .getFirst();
+    if (result.status() != OperationResult.Status.DONE && new CallProgress(call).isCancelled()) {
+      throw new InterruptedIOException(result.message());
     }
-    return answer("snapshot.verify", found, result);
+    return answer("snapshot.verify", List.of(result));
   }
 
   private Answer copy(Call call) throws StorageFailure, IOException {
-    var wanted = call.body(CopyRequest.class);
-    var found = find(call);
-    var host = systems.member(wanted.system()).setup();
-    var there = CopyTarget.on(host, Optional.ofNullable(wanted.pool()));
-    var name = there.copyName(found.inventory(), found.snapshot());
-    var holder = CopyRun.holder(host.name());
-    var job =
-        CopyRun.Job.of(
-            found.host(),
-            found.inventory(),
-            found.snapshot(),
-            there,
-            name,
-            new TreeSet<>(),
-            holder);
-    return Answer.ok(copy(call, job, found.snapshot()));
-  }
-
-  private RunView copy(Call call, CopyRun.Job job, Volume snapshot)
-      throws StorageFailure, IOException {
-    var state = managed.state();
-    var run = new CopyRun(state.changes(), state.recorder(), ManagedSystems.author(call.caller()));
-    var from = job.from().name();
-    if (call.flag(Route.DRY_RUN)) {
-      var words =
-          CopyRun.words(run.rehearse(job)) + CopyRun.planWarnings(job.from(), snapshot, job.to());
-      return new RunView(from, "snapshot.copy", job.name(), RunView.Result.WOULD, words, List.of());
-    }
-    var key = snapshot.origin() + " " + job.to().pool().uuid();
-    if (!copying.add(key)) {
-      throw new StorageFailure.Busy(
-          "a snapshot of the same volume is being copied to %s; wait until that has ended"
-              .formatted(job.to().host().name()));
-    }
-    try {
-      call.markRecorded(true);
-      var words = CopyRun.words(job, run.copy(job, new CallProgress(call)));
-      return new RunView(from, "snapshot.copy", job.name(), RunView.Result.DONE, words, List.of());
-    } finally {
-      copying.remove(key);
-      managed.refresh(from, call);
-      managed.refresh(job.to().host().name(), call);
-    }
+    var copies = new CopyService(context(call), copying);
+    return answer("snapshot.copy", copies.copy(ref(call), destination(call), null).results());
   }
 
   private Answer compare(Call call) throws StorageFailure, IOException {
-    var wanted = call.body(CopyRequest.class);
-    var there =
-        CopyTarget.on(systems.member(wanted.system()).setup(), Optional.ofNullable(wanted.pool()));
-    var found = begin(call);
-    var state = managed.state();
-    try {
-      var result =
-          new CopyRun(state.changes(), state.recorder(), ManagedSystems.author(call.caller()))
-              .compare(found.host(), found.snapshot(), found.name(), there, new CallProgress(call));
-      return Answer.ok(
-          new RunView(
-              found.host().name(),
-              "snapshot.compare",
-              found.name(),
-              RunView.Result.DONE,
-              result,
-              List.of()));
-    } finally {
-      managed.refresh(there.host().name(), call);
-    }
+    var copies = new CopyService(context(call), copying);
+    return answer("snapshot.compare", copies.compare(ref(call), destination(call)).results());
   }
 
   /// The file is copied to a private temporary file first, so that a failure has a status, a cut
@@ -244,10 +143,10 @@ final class SnapshotResources implements ResourceGroup {
       throw new StorageException.InvalidArgument(
           "'path' is not the path of a file; give one such as /etc/fstab");
     }
-    var found = find(call);
+
     var file = Files.createTempFile("lumeo-download-", "").toAbsolutePath();
     try {
-      download(call, found, path, file);
+      new RestoreService(context(call)).download(ref(call).address(), path, file);
       var content = Files.newInputStream(file); // stays readable when the file is deleted
       var name = URLEncoder.encode(path.substring(path.lastIndexOf('/') + 1), UTF_8);
       return Answer.flowing(
@@ -267,32 +166,18 @@ final class SnapshotResources implements ResourceGroup {
     }
   }
 
-  private void download(Call call, Found found, String path, Path file)
-      throws StorageFailure, IOException {
-    try {
-      if (found.host().throughHelper()) {
-        throw new StorageFailure.Denied("root's helper hands out nothing that volumes hold");
-      }
-      var inspection =
-          restores(call.caller())
-              .download(found.host(), found.snapshot(), path, file, new CallProgress(call));
-      if (inspection.copied().isEmpty()) {
-        throw new StorageFailure.Refused(
-            "%s of %s cannot be downloaded: %s"
-                .formatted(
-                    Words.printable(path), found.name(), inspection.findings().getLast().detail()),
-            RemedyAction.RESTORE_FILES.of().withInstruction("check the path, or use '{command}'"));
-      }
-    } catch (StorageFailure.Denied | StorageFailure.CommandFailed failure) {
-      throw new StorageException.Unsupported(
-          "this server cannot mount %s, which takes root: %s"
-              .formatted(found.name(), failure.getMessage()),
-          RemedyAction.RESTORE_FILES.of().withInstruction("use '{command}' as root"));
-    }
+  /// Only a system of this server, never a directory or a host that the caller makes up.
+  private CopyDestination destination(Call call) throws IOException {
+    var wanted = call.body(CopyRequest.class);
+    return new CopyDestination(
+        systems.member(wanted.system()).name(), Optional.ofNullable(wanted.pool()));
   }
 
-  private Answer answer(String verb, Found found, ActionResult result) {
-    managed.agent().refresh(found.host().name());
-    return Answer.ok(RunView.of(found.host().name(), verb, found.name(), result));
+  private ServiceContext context(Call call) throws IOException {
+    return CallRequester.context(systems, call);
+  }
+
+  private static Answer answer(String verb, List<OperationResult> results) {
+    return Answer.ok(RunView.of(verb, results.getFirst()));
   }
 }

@@ -9,8 +9,13 @@ import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.client.DriverBodies.UsageRequest;
 import io.lumeo.service.client.DriverBodies.UsageView;
+import io.lumeo.service.server.Member;
+import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.snapshot.SnapshotService;
+import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeService;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.ChangedExtent;
-import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.SpaceExplanation;
 import io.lumeo.storage.StorageFailure;
@@ -44,9 +49,13 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
                 "GET",
                 "/api/v1/systems",
                 "all systems",
-                _ -> Answer.ok(systems.members().stream().map(systems::view).toList()))
+                _ -> Answer.ok(systems.members().stream().map(this::view).toList()))
             .giving(Shape.many(SystemView.class)),
-        Route.of("GET", SYSTEM, "one system", call -> Answer.ok(systems.view(systems.member(call))))
+        Route.of(
+                "GET",
+                SYSTEM,
+                "one system",
+                call -> Answer.ok(view(systems.member(call.segment("system")))))
             .giving(Shape.one(SystemView.class)),
         Route.of("GET", SYSTEM + "/pools", "its pools and volume groups", this::pools)
             .giving(Shape.many(PoolView.class)),
@@ -99,13 +108,11 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
   }
 
   private Answer explain(Call call) throws StorageFailure, IOException {
-    var member = systems.member(call);
-    var volume = find(new NameResolver(member.seen()), call);
-    return Answer.ok(member.setup().system().explain(volume.uuid()));
+    return Answer.ok(new VolumeService(CallRequester.context(systems, call)).explain(ref(call)));
   }
 
   private Answer pools(Call call) throws IOException {
-    var member = systems.member(call);
+    var member = systems.member(call.segment("system"));
     return Answer.ok(
         member
             .inventory()
@@ -114,14 +121,14 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
   }
 
   private Answer pool(Call call) throws StorageFailure, IOException {
-    var member = systems.member(call);
+    var member = systems.member(call.segment("system"));
     var seen = member.seen();
     var pool = new NameResolver(seen).pool(call.segment("pool"));
     return Answer.ok(PoolView.of(seen, pool, systems.statuses(), member.commandTarget()));
   }
 
   private Answer volumes(Call call, boolean snapshots) throws IOException {
-    var member = systems.member(call);
+    var member = systems.member(call.segment("system"));
     var views =
         member
             .inventory()
@@ -149,19 +156,19 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
   }
 
   private Answer volume(Call call) throws StorageFailure, IOException {
-    var member = systems.member(call);
+    var member = systems.member(call.segment("system"));
     var seen = member.seen();
-    var volume = find(new NameResolver(seen), call);
+    var volume = ref(call).resolve(new NameResolver(seen));
     var counts =
         call.flag(USAGE)
-            ? systems.count(member, seen, Set.of(volume.uuid()), call)
+            ? systems.count(member, seen, Set.of(volume.uuid()), new CallProgress(call))
             : systems.counts(member, seen);
     return Answer.ok(
         VolumeView.in(seen, systems.statuses(), member.commandTarget(), counts).apply(volume));
   }
 
   private Answer trash(Call call) throws IOException {
-    var member = systems.member(call);
+    var member = systems.member(call.segment("system"));
     var views =
         member
             .inventory()
@@ -171,13 +178,13 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
   }
 
   private Answer count(Call call) throws StorageFailure, IOException {
-    var member = systems.member(call);
+    var member = systems.member(call.segment("system"));
     var seen = member.seen();
     var wanted = call.body(UsageRequest.class).volumes();
     var uuids = wanted.isEmpty() ? seen.volumes().stream().map(Volume::uuid).toList() : wanted;
     var bytes = new TreeMap<String, Long>();
     systems
-        .count(member, seen, Set.copyOf(uuids), call)
+        .count(member, seen, Set.copyOf(uuids), new CallProgress(call))
         .forEach((uuid, count) -> bytes.put(uuid, count.exclusiveBytes()));
     return Answer.ok(new UsageView(bytes));
   }
@@ -186,23 +193,12 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
 
   /// A page goes on at the byte where the last one ended.
   private Answer changes(Call call) throws StorageFailure, IOException {
-    var member = systems.member(call);
-    var seen = member.seen();
-    var snapshot = snapshot(seen, call.segment("snapshot"));
-    var since = call.query("since");
-    var base = since.isEmpty() ? null : snapshot(seen, since.get());
+    var snapshots = new SnapshotService(CallRequester.context(systems, call));
+    var since = call.query("since").orElse(null);
     return Page.read(
         call,
         change -> Long.toString(change.end()),
-        (after, limit) ->
-            ChangedExtent.of(
-                member.setup().system().delta(snapshot, base, position(after), limit)));
-  }
-
-  /// The uuid of a snapshot. By that, one in the trash is found too: a copy may be built on it.
-  private static String snapshot(Inventory seen, String name) throws StorageFailure {
-    var isUuid = seen.volume(name).isPresent();
-    return isUuid ? name : new NameResolver(seen).snapshot(name).uuid();
+        (after, limit) -> snapshots.changes(ref(call).address(), since, position(after), limit));
   }
 
   private static long position(Optional<String> after) throws StorageException {
@@ -215,10 +211,19 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
     }
   }
 
+  private SystemView view(Member member) {
+    return SystemView.of(member, systems.statuses(), systems.isServed(member));
+  }
+
   /// The volume or snapshot that the path names.
-  static Volume find(NameResolver named, Call call) throws StorageFailure {
+  static VolumeRef ref(Call call) {
     return call.path().containsKey("snapshot")
-        ? named.snapshot(call.segment("snapshot"))
-        : named.volume(call.segment("volume"));
+        ? VolumeRef.snapshot(address(call, call.segment("snapshot")))
+        : VolumeRef.volume(address(call, call.segment("volume")));
+  }
+
+  /// A name on the system of the path.
+  static Address address(Call call, String name) {
+    return new Address(call.segment("system"), name);
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.rest.operations;
 import io.lumeo.agent.PollResult;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
+import io.lumeo.service.server.Member;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
@@ -49,7 +50,7 @@ public record SystemView(
     UNKNOWN
   }
 
-  static SystemView of(Member member, StatusBoard statuses, boolean served) {
+  public static SystemView of(Member member, StatusBoard statuses, boolean served) {
     return of(member, member.inventory(), statuses, served);
   }
 

@@ -92,7 +92,7 @@ public record VolumeView(
     @Nullable Boolean isUnlocked) {
 
   /// Makes the views of the volumes of one inventory.
-  static Function<Volume, VolumeView> in(
+  public static Function<Volume, VolumeView> in(
       Inventory inventory,
       StatusBoard statuses,
       CommandTarget commands,

@@ -79,7 +79,12 @@ public record AuditEntry(
 
   /// The verb of the change, which is the same for its intent and its outcome.
   public String change() {
-    return isIntent() ? verb.substring(BEGIN.length()) : verb;
+    return changeOf(verb);
+  }
+
+  /// The same for the verb of a record.
+  public static String changeOf(String verb) {
+    return verb.startsWith(BEGIN) ? verb.substring(BEGIN.length()) : verb;
   }
 
   /// The outcome of this intent.

@@ -18,6 +18,7 @@ import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.Redaction;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.service.Workspace;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
@@ -36,7 +37,7 @@ import java.util.function.BooleanSupplier;
 
 /// Runs the agent's operations by hand, with the agent's code and audit record. Beside a running
 /// agent it adds to that agent's state.
-public final class LocalOperations implements ChangeService.OpenRecorder {
+public final class LocalOperations implements ChangeService.OpenRecorder, Workspace {
   /// What is to be closed, the latest first.
   private final Deque<Closeable> resources = new ArrayDeque<>();
 
@@ -126,13 +127,20 @@ public final class LocalOperations implements ChangeService.OpenRecorder {
     }
   }
 
+  @Override
   public ChangeService changes() {
     return changes;
   }
 
   /// The context of a run that needs no forecasts, reports no problems and is not stopped.
+  @Override
   public RunContext on(HostSetup host) {
     return on(host, ForecastSource.none(), () -> false);
+  }
+
+  @Override
+  public RunContext on(HostSetup host, Inventory inventory) {
+    return on(host, forecasts(host, inventory, environment.time().instant()), () -> false);
   }
 
   /// The context of a run that reports no problems.

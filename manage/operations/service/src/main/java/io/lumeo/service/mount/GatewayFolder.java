@@ -15,14 +15,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /// A folder in which a cluster's gateway has its socket: the gateway's own, or the cluster's. What
 /// mounting must know of a volume is asked over NBD, so it takes no credentials.
-public record GatewayFolder(Path folder) {
+record GatewayFolder(Path folder) {
   /// What a volume is like.
   ///
   /// @param written whether it holds anything
-  public record Export(boolean readOnly, boolean written) {}
+  record Export(boolean readOnly, boolean written) {}
 
   /// Empty for the folder of a pool.
-  public static Optional<GatewayFolder> at(Path folder) {
+  static Optional<GatewayFolder> at(Path folder) {
     boolean isOfNode =
         Files.isDirectory(folder.resolve("certificates")) && !PoolDirectories.holdsPool(folder);
     return isOfNode || PoolDirectories.holdsCluster(folder)
@@ -31,7 +31,7 @@ public record GatewayFolder(Path folder) {
   }
 
   /// Whether the caller can ask the masters from here. Another user's credentials are not used.
-  public boolean hasCredentials() throws IOException {
+  boolean hasCredentials() throws IOException {
     try (var trusted = TrustedFolder.open(folder)) {
       return PoolDirectories.holdsCluster(folder) && trusted.foreignOwner().isEmpty();
     }
@@ -50,7 +50,7 @@ public record GatewayFolder(Path folder) {
   /// Asks the gateway.
   ///
   /// @throws StorageException.Denied if the socket leads to another user's server than the folder's
-  public Export inspect(String volume) throws IOException {
+  Export inspect(String volume) throws IOException {
     try (var client = NbdClient.connect(UnixDomainSocketAddress.of(socket()), volume);
         var trusted = TrustedFolder.open(folder)) {
       if (trusted.foreignOwner().isPresent()

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// one to the server's socket; elsewhere `nbdfuse` shows the volume as a file, and `losetup` makes
 /// a block device of it. A cluster's volume is shown by `qemu-storage-daemon`, the one client that
 /// connects again and resends when a gateway dies. Then `mount`.
-public final class Mounts {
+final class Mounts {
   private static final int WAIT_SECONDS = 60;
   private static final Duration POLL = Duration.ofMillis(20);
   private static final String MOUNT = "mount";
@@ -43,7 +43,7 @@ public final class Mounts {
   private final Tools tools;
 
   /// The mounts of what the server of `directory` serves.
-  public Mounts(Path directory, Tools tools) throws IOException {
+  Mounts(Path directory, Tools tools) throws IOException {
     this.directory = directory;
     this.gateway = GatewayFolder.at(directory);
     this.records = MountRecords.of(directory);
@@ -57,7 +57,7 @@ public final class Mounts {
   /// @param written whether the volume holds anything, recognized or not, or shows what a file does
   /// @param suid whether set-user-ID bits and file capabilities take effect
   /// @param dev whether device files can be opened
-  public record Request(
+  record Request(
       String name,
       String export,
       Path mountPoint,
@@ -68,7 +68,7 @@ public final class Mounts {
       boolean dev) {}
 
   /// Mounts the volume. A failure leaves nothing behind but the mount point.
-  public Mount mount(Request request) throws IOException {
+  Mount mount(Request request) throws IOException {
     var socket = check(request);
     requireRoot();
     clearLeftovers(request.name());
@@ -93,7 +93,7 @@ public final class Mounts {
   /// Sees whether there is a server and a place to mount at, and what is there already.
   ///
   /// @return the NBD socket
-  public String check(Request request) throws IOException {
+  String check(Request request) throws IOException {
     var socket = gateway.isPresent() ? gateway.get().socket().toString() : serverSocket();
     if (Files.exists(request.mountPoint(), LinkOption.NOFOLLOW_LINKS)
         && !Files.isDirectory(request.mountPoint())) {
@@ -134,7 +134,7 @@ public final class Mounts {
   }
 
   /// The owner of the pool's folder, if that is neither the caller nor root.
-  public Optional<String> foreignOwner() throws IOException {
+  Optional<String> foreignOwner() throws IOException {
     try (var folder = TrustedFolder.open(directory)) {
       return folder.foreignOwner();
     }
@@ -306,7 +306,7 @@ public final class Mounts {
   }
 
   /// Unmounts the volume and takes everything down that was set up for it.
-  public Mount umount(String name) throws IOException {
+  Mount umount(String name) throws IOException {
     var mount = find(name);
     requireRoot();
     undo(mount);
@@ -314,7 +314,7 @@ public final class Mounts {
   }
 
   /// What was set up for the volume.
-  public Mount find(String name) throws IOException {
+  Mount find(String name) throws IOException {
     return records
         .read(name)
         .orElseThrow(() ->

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /// Runs external programs.
-public class Tools {
+class Tools {
   /// The exit codes of a program that SIGINT or SIGTERM has ended.
   private static final Set<Integer> INTERRUPTED = Set.of(130, 143);
 
@@ -93,6 +93,4 @@ public class Tools {
   private static String firstLine(Outcome outcome) {
     return outcome.output().lines().findFirst().orElse("exit code " + outcome.exitCode());
   }
-
-  public Tools() {}
 }

@@ -1,0 +1,108 @@
+package io.lumeo.cli;
+
+import io.lumeo.cli.Printer.Column;
+import io.lumeo.service.ChangeReport;
+import io.lumeo.service.HostResults;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.StopSignal;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.local.SystemSelector;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// What all commands share: it turns options into the context of a service, and prints the common
+/// kinds of results. Each `print` method returns the exit code.
+public record CliSession(ProcessEnvironment environment, Console console, StopSignal stop) {
+  public LocalContext context(ConfigurationOptions options) {
+    return context(options, false);
+  }
+
+  /// @param yes whether `--yes` was given
+  public LocalContext context(ConfigurationOptions options, boolean yes) {
+    return context(options.selector(), options.output(), options.isDryRun(), yes);
+  }
+
+  public LocalContext context(SystemSelector selector, Output output, boolean dryRun, boolean yes) {
+    return new LocalContext(environment, selector, new ConsoleRequester(this, output, dryRun, yes));
+  }
+
+  public LocalContext context(ChangeOptions options) {
+    var requester =
+        new ConsoleRequester(this, options.output(), options.dryRun, options.isConfirmed()) {
+          @Override
+          public Duration busyTimeout() {
+            return options.patience;
+          }
+
+          @Override
+          public @Nullable Duration timeout() {
+            return options.timeout;
+          }
+
+          @Override
+          public void partlyDone(ChangeReport report) {
+            print(options, report);
+          }
+        };
+    return new LocalContext(environment, options.selector(), requester);
+  }
+
+  public Printer printer(ConfigurationOptions options) {
+    return options.output().to(console);
+  }
+
+  public int print(ChangeOptions options, ChangeReport report) {
+    var printer = printer(options);
+    if (!options.dryRun) {
+      printer.document(
+          oneOrAll(report.outcomes()), () -> PlanText.report(report).forEach(printer::line));
+      return ExitCode.OK.code();
+    }
+    var plans = report.plans();
+    boolean isEmpty = plans.stream().allMatch(plan -> plan.steps().isEmpty());
+    var lines =
+        plans.stream()
+            .filter(plan -> isEmpty || !plan.steps().isEmpty())
+            .flatMap(plan -> PlanText.dryRun(plan, options.output().isDetailed()).stream())
+            .toList();
+    printer.document(oneOrAll(plans), () -> lines.forEach(printer::line));
+    return (isEmpty ? ExitCode.OK : ExitCode.WOULD_CHANGE).code();
+  }
+
+  public int print(ConfigurationOptions options, List<OperationResult> results) {
+    var lines = results.stream().map(RunLine::of).toList();
+    printer(options).list(lines, RunLine.COLUMNS);
+    return RunLine.exitCode(lines);
+  }
+
+  public <T extends Record> int print(
+      ConfigurationOptions options, HostResults<T> results, List<Column<T>> columns) {
+    printer(options).list(results.rows(), columns);
+    return ExitCode.overall(results);
+  }
+
+  /// Prints `would` in a dry run, otherwise `done` or the result. Returns the exit code.
+  public int finish(
+      ConfigurationOptions options, String would, String done, @Nullable Object result) {
+    if (options.isDryRun()) {
+      return printer(options).would(would);
+    }
+    printer(options).done(done, Objects.requireNonNull(result));
+    return ExitCode.OK.code();
+  }
+
+  /// Tells a person whose systems have no pool how to get one.
+  public void sayHowToBegin(SystemOptions options) {
+    if (options.output().isForPeople() && !options.selector().choosesSystem()) {
+      console.warn(
+          "there is no pool here; make one with 'lumeo up', or name its folder with --dir");
+    }
+  }
+
+  private static Object oneOrAll(List<?> items) {
+    return items.size() == 1 ? items.getFirst() : items;
+  }
+}

@@ -1,0 +1,131 @@
+package io.lumeo.cli;
+
+import io.lumeo.agent.TimeSource;
+import io.lumeo.service.ProgressScope;
+import io.lumeo.storage.Words;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.BooleanSupplier;
+
+/// A progress line: bytes transferred, rate and time left.
+final class TransferLine implements ProgressScope {
+  private static final long REDRAWN_EVERY_NANOS = Duration.ofMillis(250).toNanos();
+  private static final long LOGGED_EVERY_NANOS = Duration.ofMinutes(1).toNanos();
+
+  /// How many points in time the rate is drawn from: some ten seconds on a terminal.
+  private static final int POINTS = 40;
+
+  private final PrintWriter out;
+  private final Style style;
+  private final BooleanSupplier cancelled;
+  private final TimeSource time;
+  private final Deque<Point> points = new ArrayDeque<>();
+
+  private record Point(long nanos, long done) {}
+
+  /// How it is shown.
+  enum Style {
+    HIDDEN,
+    /// On a terminal, where it is erased at the end.
+    REDRAWN,
+    /// As a new line every minute.
+    LOGGED
+  }
+
+  /// @param cancelled whether to stop
+  TransferLine(PrintWriter out, Style style, BooleanSupplier cancelled, TimeSource time) {
+    this.out = out;
+    this.style = style;
+    this.cancelled = cancelled;
+    this.time = time;
+  }
+
+  @Override
+  public void report(String what, long done, long total) {
+    if (!points.isEmpty() && done < points.getLast().done()) {
+      points.clear(); // a new phase has a rate of its own
+    }
+    switch (style) {
+      case HIDDEN -> {}
+      case REDRAWN -> redraw(what, done, total);
+      case LOGGED -> log(what, done, total);
+    }
+  }
+
+  private void redraw(String what, long done, long total) {
+    if (points.isEmpty() || hasPassed(REDRAWN_EVERY_NANOS) || done >= total) {
+      note(done);
+      out.print("\r\u001b[K" + Printer.oneLine(line(what, done, total)));
+      out.flush();
+    }
+  }
+
+  private void log(String what, long done, long total) {
+    if (points.isEmpty()) {
+      note(done);
+    } else if (hasPassed(LOGGED_EVERY_NANOS)) {
+      note(done);
+      out.println("lumeo: " + Printer.oneLine(line(what, done, total)));
+      out.flush();
+    }
+  }
+
+  private boolean hasPassed(long nanos) {
+    return time.nanos() - points.getLast().nanos() >= nanos;
+  }
+
+  private void note(long done) {
+    points.add(new Point(time.nanos(), done));
+    if (points.size() > POINTS) {
+      points.removeFirst();
+    }
+  }
+
+  private String line(String what, long done, long total) {
+    var line =
+        "%s: %s of %s (%d %%)"
+            .formatted(
+                what,
+                Words.bytes(done),
+                Words.bytes(total),
+                total == 0 ? 100 : (long) (done * 100.0 / total));
+    var first = points.getFirst();
+    var seconds = (points.getLast().nanos() - first.nanos()) / 1e9;
+    var rate = (long) ((done - first.done()) / seconds);
+    return seconds <= 0 || rate <= 0
+        ? line
+        : "%s, %s/s, %s left"
+            .formatted(line, Words.bytes(rate), left(Duration.ofSeconds((total - done) / rate)));
+  }
+
+  /// `2 h 5 min`, `3 min`, `12 s`.
+  private static String left(Duration left) {
+    if (left.toHours() > 0) {
+      return "%d h %d min".formatted(left.toHours(), left.toMinutesPart());
+    }
+    return left.toMinutes() > 0
+        ? "%d min %d s".formatted(left.toMinutes(), left.toSecondsPart())
+        : left.toSeconds() + " s";
+  }
+
+  @Override
+  public boolean isCancelled() {
+    return cancelled.getAsBoolean();
+  }
+
+  @Override
+  public void close() {
+    erase();
+  }
+
+  /// Makes room for other output. The next report begins a new line.
+  void erase() {
+    if (style == Style.REDRAWN && !points.isEmpty()) {
+      out.print("\r\u001b[K");
+      out.flush();
+    }
+    points.clear();
+  }
+}

@@ -1,0 +1,139 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.agent.watch.ForecastView;
+import io.lumeo.agent.watch.UsageForecast;
+import io.lumeo.cli.Printer;
+import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.Size;
+import io.lumeo.service.monitoring.ForecastLine;
+import io.lumeo.service.monitoring.LoadLine;
+import io.lumeo.service.monitoring.PurchaseLine;
+import io.lumeo.service.monitoring.WhatIfLine;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Prints forecasts for people.
+final class ForecastText {
+
+  static final List<Column<ForecastView>> COLUMNS =
+      List.of(
+          Column.text("HOST", ForecastView::system),
+          Column.text("OBJECT", ForecastView::object),
+          Column.text("FULL", view -> words(view) + (view.isAverted() ? " (extended before)" : "")),
+          Column.number("USED", view -> Size.human(view.usedBytes())),
+          Column.number("LIMIT", view -> Size.human(view.sizeBytes())),
+          Column.number("A DAY", view -> signed(view.growthBytesPerDay())),
+          Column.text("EARLY", view -> day(view.fullFrom())),
+          Column.text("LIKELY", view -> day(view.fullAt())),
+          Column.text("LATE", view -> day(view.fullTo())),
+          Column.text("CONFIDENCE", ForecastView::confidence));
+
+  private static final List<Column<UsageForecast.Level>> LEVELS =
+      List.of(
+          Column.text("LEVEL", UsageForecast.Level::name),
+          Column.number("FROM", level -> Math.round(level.share() * 100) + " %"),
+          Column.text("EARLY", level -> day(level.when().early())),
+          Column.text("LIKELY", level -> day(level.when().likely())),
+          Column.text("LATE", level -> day(level.when().late())));
+
+  static final List<Column<LoadLine>> LOADS =
+      List.of(
+          Column.text("HOST", LoadLine::host),
+          Column.text("VOLUME", LoadLine::object),
+          Column.text("MEASURED", LoadLine::layout),
+          Column.number("ASKED FOR", line -> line.percent() + " %"),
+          Column.text("EARLY", line -> day(line.early())),
+          Column.text("LIKELY", line -> day(line.likely())),
+          Column.text("LATE", line -> day(line.late())),
+          Column.text("CONFIDENCE", LoadLine::confidence));
+
+  static final List<Column<PurchaseLine>> PURCHASES =
+      List.of(
+          Column.text("HOST", line -> line.host().isEmpty() ? "all" : line.host()),
+          Column.text("GROUP", PurchaseLine::group),
+          Column.number("HAS", line -> Size.human(line.haveBytes())),
+          Column.number("NEEDS", line -> Size.human(line.neededBytes())),
+          Column.number("MISSING", line -> Size.human(line.missingBytes())),
+          Column.number("NOT FORESEEN", PurchaseLine::unknown));
+
+  static final List<Column<WhatIfLine>> SCENARIOS =
+      List.of(
+          Column.text("HOST", WhatIfLine::host),
+          Column.text("OBJECT", WhatIfLine::object),
+          Column.text("WHAT IF", WhatIfLine::change),
+          Column.number("FREES", line -> signed(line.freedBytes())),
+          Column.text("FULL NOW", line -> day(line.before())),
+          Column.text("FULL THEN", line -> day(line.after())),
+          Column.text("GAINED", ForecastText::gained));
+
+  private ForecastText() {}
+
+  /// Prints a table of all, and below it what to do.
+  static void printOverview(Printer printer, List<ForecastLine> lines) {
+    printer.table(lines.stream().map(ForecastLine::forecast).toList(), COLUMNS);
+    if (!lines.isEmpty() && lines.stream().allMatch(line -> line.method() == null)) {
+      printer.line(
+          "There is too little history for dates, so the fullest comes first. 'lumeo up' and the agent collect it.");
+    }
+    for (var line : lines) {
+      var view = line.forecast();
+      if (line.first()) {
+        printer.line(
+            "First on %s: the %s of %s.".formatted(view.system(), words(view), view.object()));
+      }
+    }
+    lines.forEach(line -> printRemedies(printer, line));
+  }
+
+  static void printDetails(Printer printer, ForecastLine line) {
+    printer.table(List.of(line.forecast()), COLUMNS);
+    printer.line(
+        "%s Confidence: %s.".formatted(line.forecast().basis(), line.forecast().confidence()));
+    if (line.promised() != null) {
+      printer.line("Promised: %s.".formatted(line.promised().meaning()));
+    }
+    if (line.help() != null) {
+      printer.line("What would help: %s.".formatted(line.help()));
+    }
+    if (line.method() != null) {
+      printer.table(line.levels(), LEVELS);
+    }
+    printRemedies(printer, line);
+  }
+
+  private static void printRemedies(Printer printer, ForecastLine line) {
+    printer.steps(
+        "To make room for the %s of %s:"
+            .formatted(words(line.forecast()), line.forecast().object()),
+        line.remedies());
+  }
+
+  /// What of it fills, for people.
+  private static String words(ForecastView view) {
+    return switch (view.target()) {
+      case DATA -> "data";
+      case DATA_WITH_GROUP -> "data, fully extended";
+      case METADATA -> "metadata";
+      case FILE_SYSTEM -> "file system";
+      case SNAPSHOT_STORE -> "snapshot store";
+    };
+  }
+
+  /// With its sign: `+1.5 GiB`.
+  static @Nullable String signed(@Nullable Long bytes) {
+    return bytes == null ? null : (bytes < 0 ? "-" : "+") + Size.human(Math.abs(bytes));
+  }
+
+  static @Nullable String day(@Nullable Instant at) {
+    return at == null ? null : at.atOffset(ZoneOffset.UTC).toLocalDate().toString();
+  }
+
+  private static @Nullable String gained(WhatIfLine line) {
+    return line.gainedSeconds() == null
+        ? null
+        : "%+d days".formatted(Duration.ofSeconds(line.gainedSeconds()).toDays());
+  }
+}

@@ -1,0 +1,66 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.agent.Author;
+import io.lumeo.block.StorageException;
+import io.lumeo.http.Call;
+import io.lumeo.http.Caller;
+import io.lumeo.http.Route;
+import io.lumeo.service.Activity;
+import io.lumeo.service.ProgressScope;
+import io.lumeo.service.Requester;
+import io.lumeo.service.server.ServedSystems;
+import io.lumeo.service.server.ServerContext;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.Words;
+import java.util.List;
+import java.util.Optional;
+
+/// Connects a service to an HTTP request. The request itself is the confirmation.
+public record CallRequester(Call call, boolean dryRun, Optional<Long> expectedSequence)
+    implements Requester {
+  static ServerContext context(ServedSystems systems, Call call) throws StorageException {
+    var requester =
+        new CallRequester(call, call.flag(Route.DRY_RUN), call.number(ChangeResources.SEQUENCE));
+    return new ServerContext(systems, author(call.caller()), requester, Optional.empty());
+  }
+
+  @Override
+  public ProgressScope progress(Activity activity) {
+    return new CallProgress(call);
+  }
+
+  @Override
+  public void audited(boolean isAudited) {
+    call.markRecorded(isAudited);
+  }
+
+  @Override
+  public void applying(String plan) {
+    call.isDoneBy(plan);
+  }
+
+  /// A rollback reads the snapshot and may delete it, and the path names only the volume.
+  @Override
+  public void requireAccess(Address address) throws StorageException {
+    var snapshot = address.path();
+    var caller = call.caller();
+    if (!caller.reaches(List.of("systems", call.segment("system"), "snapshots", snapshot))) {
+      throw new StorageException.Denied(
+          "%s is a snapshot of another volume, and the token of %s is not for it; ask an administrator for one that is"
+              .formatted(Words.printable(snapshot), caller.name()));
+    }
+  }
+
+  static Author author(Caller caller) {
+    return Author.byHand(actor(caller), caller.name(), caller.from());
+  }
+
+  /// The caller, as the audit record names it.
+  public static String actor(Caller caller) {
+    return switch (caller.via()) {
+      case OWNER, CERTIFICATE, ADDRESS, NOBODY -> caller.name();
+      case TOKEN -> "token:" + caller.name();
+      case SESSION -> "user:" + caller.name();
+    };
+  }
+}

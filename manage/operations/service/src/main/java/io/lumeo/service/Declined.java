@@ -1,0 +1,12 @@
+package io.lumeo.service;
+
+import java.io.IOException;
+
+/// Thrown when the user declines.
+public final class Declined extends IOException {
+  private static final long serialVersionUID = 1;
+
+  public Declined() {
+    super("nothing was changed");
+  }
+}

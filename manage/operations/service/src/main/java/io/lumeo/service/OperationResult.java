@@ -1,0 +1,74 @@
+package io.lumeo.service;
+
+import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.runs.RunReport;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.StorageFailure;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The result of one operation on a host.
+///
+/// @param verb the audit verb, where a request has several; otherwise empty
+/// @param commands the argument vectors of a [Status#PLANNED] operation
+/// @param cause of a failure, if its kind matters
+public record OperationResult(
+    String host,
+    String verb,
+    String object,
+    Status status,
+    String message,
+    List<List<String>> commands,
+    @Nullable StorageFailure cause) {
+  /// How an operation ended.
+  public enum Status {
+    DONE,
+    /// A dry run with a plan, which has no commands if nothing would change.
+    PLANNED,
+    /// A dry run of work that has no plan. The message is an imperative.
+    WOULD,
+    /// A dry run of a copy that the target already has.
+    UP_TO_DATE,
+    REFUSED,
+    /// The object does not support the operation.
+    SKIPPED,
+    FAILED
+  }
+
+  public OperationResult(String host, String object, Status status, String message) {
+    this(host, "", object, status, message, List.of(), null);
+  }
+
+  public static List<OperationResult> of(String host, RunReport report) {
+    return report.lines().stream().map(line -> of(host, line.object(), line.result())).toList();
+  }
+
+  public static OperationResult of(String host, String object, ActionResult result) {
+    var status =
+        switch (result) {
+          case ActionResult.Done _ -> Status.DONE;
+          case ActionResult.Would _ -> Status.PLANNED;
+          case ActionResult.Refused _ -> Status.REFUSED;
+          case ActionResult.Unsupported _ -> Status.SKIPPED;
+          case ActionResult.Failed _ -> Status.FAILED;
+        };
+    var commands =
+        result instanceof ActionResult.Would(var plan)
+            ? plan.steps().stream().map(Plan.Step::arguments).toList()
+            : List.<List<String>>of();
+    var cause = result instanceof ActionResult.Failed failed ? failed.cause() : null;
+    return new OperationResult(host, "", object, status, result.words(), commands, cause);
+  }
+
+  public static OperationResult done(String host, String object, String message) {
+    return new OperationResult(host, object, Status.DONE, message);
+  }
+
+  public static OperationResult would(String host, String object, String message) {
+    return new OperationResult(host, object, Status.WOULD, message);
+  }
+
+  public OperationResult withVerb(String auditVerb) {
+    return new OperationResult(host, auditVerb, object, status, message, commands, cause);
+  }
+}

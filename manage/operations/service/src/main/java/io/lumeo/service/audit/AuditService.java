@@ -1,0 +1,182 @@
+package io.lumeo.service.audit;
+
+import io.lumeo.agent.Agent;
+import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditQuery;
+import io.lumeo.audit.AuditRecord;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.audit.Executed;
+import io.lumeo.audit.Verification;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Searches and verifies the audit log of a configuration, with or without a running agent.
+public record AuditService(LocalContext context) {
+
+  /// A record as programs read it.
+  public record Line(
+      long sequence,
+      String id,
+      Instant time,
+      String actor,
+      String source,
+      String verb,
+      String result,
+      String reason,
+      List<String> targets,
+      String decision,
+      List<Ran> executed,
+      long durationMillis,
+      Map<String, String> before,
+      Map<String, String> after,
+      @Nullable String backup,
+      String hash) {
+    /// The verb of the change that an intent announces.
+    public String change() {
+      return AuditEntry.changeOf(verb);
+    }
+
+    static Line of(AuditRecord item) {
+      var entry = item.entry();
+      return new Line(
+          item.sequence(),
+          item.id(),
+          item.time(),
+          entry.actor(),
+          entry.source(),
+          entry.verb(),
+          entry.result().word(),
+          entry.reason(),
+          entry.targets(),
+          entry.decision(),
+          entry.executed().stream().map(Ran::of).toList(),
+          entry.duration().toMillis(),
+          entry.before(),
+          entry.after(),
+          entry.backup().orElse(null),
+          item.hash());
+    }
+  }
+
+  /// A command that was run.
+  public record Ran(List<String> argv, int exit, long durationMillis) {
+    static Ran of(Executed executed) {
+      return new Ran(executed.argv(), executed.exit(), executed.duration().toMillis());
+    }
+  }
+
+  /// What came of a check.
+  ///
+  /// @param unwitnessed how many records at the end no second witness knows of
+  /// @param withoutOutcome the intents that no outcome follows
+  public record Checked(
+      boolean intact,
+      long records,
+      long unwitnessed,
+      long unfinishedBytes,
+      List<Line> withoutOutcome) {}
+
+  /// The records to find. A null field matches any.
+  ///
+  /// @param verb a prefix if it ends with a dot
+  /// @param target a name, an address or a UUID
+  public record Filter(
+      @Nullable Duration since,
+      @Nullable String actor,
+      @Nullable String verb,
+      @Nullable String target,
+      @Nullable AuditResult result,
+      int limit) {
+
+    /// @param object a name or uuid of the [#target]; empty for any
+    AuditQuery query(Optional<String> object, Instant now) {
+      return new AuditQuery(
+          Optional.ofNullable(since).map(now::minus),
+          Optional.empty(),
+          Optional.ofNullable(actor),
+          Optional.ofNullable(verb),
+          object,
+          Optional.ofNullable(result),
+          limit);
+    }
+  }
+
+  /// Matching records, the latest first, and the names of their objects.
+  public record Matches(List<Line> lines, AuditNames names) {}
+
+  public Matches search(Filter filter) throws StorageFailure, IOException {
+    int limit = filter.limit();
+    var target = AuditTarget.of(filter.target(), context);
+    var now = context.now();
+    var configuration = target == null ? context.configuration() : target.configuration();
+    var naming = List.<Line>of();
+    var queries = List.of(filter.query(Optional.empty(), now));
+    if (target != null) {
+      var wanted = target.names(target.path().contains("/") && isRecorded(target));
+      naming = find(configuration, wanted.stream().map(AuditNames::mentioning).toList());
+      queries =
+          target
+              .objects(wanted, naming)
+              .map(object -> filter.query(Optional.of(object), now))
+              .toList();
+    }
+    var lines = find(configuration, queries).stream().limit(limit).toList();
+    var names = new AuditNames(Stream.concat(lines.stream(), naming.stream()).toList());
+    return new Matches(lines, names);
+  }
+
+  /// Verifies the hash chain.
+  ///
+  /// @throws StorageException.Damaged if the log was altered
+  public Checked verify() throws IOException {
+    var configuration = context.configuration();
+    try (var state = context.environment().stateOf(configuration, "audit").orElse(null)) {
+      var location = Agent.locationOf(configuration);
+      return switch (AuditLog.verify(location, Optional.ofNullable(state))) {
+        case Verification.Broken broken ->
+            throw new StorageException.Damaged(
+                "the record was changed: %s; compare it with a copy of yours".formatted(broken));
+        case Verification.Intact intact ->
+            new Checked(
+                true,
+                intact.records(),
+                intact.unwitnessed(),
+                intact.unfinishedBytes(),
+                intact.withoutOutcome().stream().map(Line::of).toList());
+      };
+    }
+  }
+
+  private boolean isRecorded(AuditTarget target) throws IOException {
+    return !find(target.configuration(), List.of(AuditNames.about(target.path()))).isEmpty();
+  }
+
+  /// The records that match one of the queries, the latest first.
+  private List<Line> find(Configuration configuration, List<AuditQuery> queries)
+      throws IOException {
+    var state = context.environment().stateOf(configuration, "audit");
+    var found = new TreeMap<Long, Line>();
+    try (var database = state.orElse(null)) {
+      if (database != null && Files.exists(configuration.audit().file())) {
+        for (var query : queries) {
+          AuditLog.search(Agent.locationOf(configuration), database, query)
+              .forEach(item -> found.put(item.sequence(), Line.of(item)));
+        }
+      }
+    }
+    return List.copyOf(found.descendingMap().values());
+  }
+}

@@ -1,0 +1,151 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.agent.runs.CopyRun;
+import io.lumeo.block.StorageException;
+import io.lumeo.buckets.Bucket;
+import io.lumeo.buckets.BucketUrl;
+import io.lumeo.buckets.SnapshotUpload;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.Activity;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.snapshot.ResolvedSnapshot;
+import io.lumeo.service.snapshot.SnapshotReport;
+import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Copies snapshots to and from any target that a user can name: a directory, a host, or a bucket.
+public record BackupService(LocalContext context) {
+
+  /// A local path with the extension of a disk image; the group is qemu's name for a format other
+  /// than raw.
+  private static final Pattern IMAGE = Pattern.compile("[^:]*\\.(?:img|raw|(qcow2|vdi|vhdx|vmdk))");
+
+  /// Copies a snapshot, a new snapshot of a volume, or a backup in a bucket.
+  ///
+  /// @param target a directory, a configured name, `HOST:GROUP/POOL`, or `s3://BUCKET/PREFIX`
+  /// @param name of the copy; null for that of the snapshot
+  public CopyReport copy(Address source, String target, @Nullable String name)
+      throws StorageFailure, IOException {
+    if (BucketUrl.isMeant(source.system())) {
+      return new CopyReport(new CopyFromBucket(context).copy(source, target, name), null, null);
+    }
+    var found = ResolvedSnapshot.find(context, VolumeRef.any(source));
+    if (BucketUrl.isMeant(target)) {
+      return toBucket(found, target, name);
+    }
+    refuseImage(found, target);
+    var retry = RemedyAction.COPY_SNAPSHOT.of(found.name());
+    return copies().copy(found, CopyDestination.parse(target, retry, context.locator()), name);
+  }
+
+  /// Compares the copies in a pool with their source snapshots.
+  public SnapshotReport compare(Address source, String target) throws StorageFailure, IOException {
+    if (BucketUrl.isMeant(target)) {
+      throw new StorageFailure.Unsupported(
+          "backups in a bucket are checked against their checksums",
+          RemedyAction.VERIFY_BACKUP.of(target).withInstruction("run: {command}"));
+    }
+    var found = ResolvedSnapshot.find(context, VolumeRef.any(source));
+    var retry = RemedyAction.COMPARE_COPIES.of(found.name());
+    return copies().compare(found, CopyDestination.parse(target, retry, context.locator()));
+  }
+
+  private CopyService copies() {
+    return new CopyService(context, new HashSet<>());
+  }
+
+  private CopyReport toBucket(ResolvedSnapshot found, String url, @Nullable String name)
+      throws StorageFailure, IOException {
+    CopyRun.checkWithinReach(found.host());
+    try (var buckets = BucketService.open(context, url);
+        var workspace = context.workspace(found.configuration())) {
+      var bucket = buckets.bucket();
+      if (context.dryRun()) {
+        return CopyReport.of(found, List.of(rehearse(found, bucket)), null);
+      }
+      if (!found.snapshot().isSnapshot()) {
+        var _ = bucket.contents(); // a wrong key or bucket leaves no snapshot behind
+      }
+      var results = new ArrayList<OperationResult>();
+      var source = copies().snapshotOf(found, workspace, results);
+      try {
+        var done = upload(copies().run(workspace), source, bucket, name);
+        results.add(source.done(words(bucket, done)));
+        var address = new Address(bucket.name(), done.copy().shortId());
+        return CopyReport.of(
+            found, results, new CopyReport.Copy(address, true, CopyService.home(source)));
+      } catch (StorageFailure failure) {
+        copies().warnIfTaken(found, source);
+        throw failure;
+      }
+    }
+  }
+
+  private SnapshotUpload.Uploaded upload(
+      CopyRun run, ResolvedSnapshot source, Bucket bucket, @Nullable String name)
+      throws StorageFailure, IOException {
+    var upload = uploadOf(source, bucket);
+    var called = name == null ? source.snapshot().name() : name;
+    try (var progress = context.progress(Activity.TRANSFER)) {
+      return run.recorded(
+          source.host(),
+          source.snapshot().uuid(),
+          "%s to %s".formatted(source.name(), bucket.name()),
+          () -> upload.copy(called, progress),
+          uploaded ->
+              "%s %s, id %s"
+                  .formatted(source.name(), words(bucket, uploaded), uploaded.copy().id()));
+    }
+  }
+
+  private static SnapshotUpload uploadOf(ResolvedSnapshot source, Bucket bucket)
+      throws StorageFailure {
+    return new SnapshotUpload(
+        source.host().system(), source.inventory(), source.snapshot(), bucket);
+  }
+
+  private static String words(Bucket bucket, SnapshotUpload.Uploaded done) {
+    return "in %s as %s: %s read, %s sent"
+        .formatted(
+            bucket.name(),
+            done.copy().manifest().name(),
+            Words.bytes(done.readBytes()),
+            Words.bytes(done.sentBytes()));
+  }
+
+  private OperationResult rehearse(ResolvedSnapshot found, Bucket bucket) throws StorageFailure {
+    if (!found.snapshot().isSnapshot()) {
+      var _ = bucket.contents();
+      var _ = found.host().system().plan(copies().snapshotting(found));
+      return found.would("take a snapshot, and copy it to " + bucket.name());
+    }
+    var bytes = Words.bytes(uploadOf(found, bucket).rehearse());
+    return found.would("read %s, and send what of it %s lacks".formatted(bytes, bucket.name()));
+  }
+
+  /// Whoever names `photos.img` expects a file, and would get a pool's folder of that name.
+  private void refuseImage(ResolvedSnapshot found, String target) throws IOException {
+    var image = IMAGE.matcher(target);
+    if (!image.matches() || Files.isDirectory(Path.of(target))) {
+      return;
+    }
+    var export = RemedyAction.EXPORT_VOLUME.of(found.name()).withOptions(context.commandOptions());
+    throw new StorageException.InvalidArgument(
+        "copies go to a pool, not into an image file; end the name with '/' for a pool's folder, or make an image while the volume is served: qemu-img convert -f raw -O %s \"$(%s | head -n 1)\" %s"
+            .formatted(
+                image.group(1) == null ? "raw" : image.group(1),
+                export.command(),
+                Words.quoted(target)));
+  }
+}

@@ -1,0 +1,191 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.agent.ChangeService;
+import io.lumeo.agent.Intent;
+import io.lumeo.buckets.Bucket;
+import io.lumeo.buckets.BucketContents;
+import io.lumeo.buckets.BucketUrl;
+import io.lumeo.buckets.S3Store;
+import io.lumeo.buckets.StoredCopy;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.service.Activity;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// Lists, verifies, deletes and restores the backups in a bucket. A bucket has no audit log, so
+/// changes go into that of the selected configuration.
+public final class BucketService implements AutoCloseable {
+  private static final String GARBAGE = "the chunks of no copy";
+
+  private final LocalContext context;
+  private final S3Store store;
+  private final Bucket bucket;
+
+  private BucketService(LocalContext context, S3Store store) {
+    this.context = context;
+    this.store = store;
+    this.bucket = new Bucket(store, context.time(), context.random());
+  }
+
+  /// Permanently deleted backups.
+  ///
+  /// @param what their names
+  public record Deleted(String what, Bucket.Freed freed) {}
+
+  /// @param url `s3://BUCKET/PREFIX`
+  public static BucketService open(LocalContext context, String url) throws StorageFailure {
+    return new BucketService(
+        context, S3Store.open(BucketUrl.parse(url), context.environment().environment()));
+  }
+
+  /// The normalized URL.
+  public String name() {
+    return bucket.name();
+  }
+
+  public BucketContents contents() throws StorageFailure {
+    return bucket.contents();
+  }
+
+  /// Reads a backup and verifies its checksums.
+  public StoredCopy verify(String name) throws StorageFailure {
+    try (var progress = context.progress(Activity.TRANSFER)) {
+      return bucket.verify(name, progress);
+    }
+  }
+
+  /// Moves backups to the bucket's trash.
+  public List<StoredCopy> trash(List<String> names) throws StorageFailure, IOException {
+    var contents = bucket.contents();
+    var chosen = new LinkedHashMap<String, StoredCopy>();
+    for (var name : names) {
+      if (contents.unreadable().containsKey(name)) {
+        throw new StorageFailure.Refused(
+            "%s cannot be read, so the trash cannot keep it; delete it with --now".formatted(name));
+      }
+      var copy = contents.find(name);
+      chosen.put(copy.id(), copy);
+    }
+    var copies = List.copyOf(chosen.values());
+    if (context.dryRun()) {
+      return copies;
+    }
+    return recorded(
+        "bucket.trash",
+        "move to the trash",
+        namesById(copies),
+        () -> {
+          for (var copy : copies) {
+            bucket.trash(copy);
+          }
+          return copies;
+        });
+  }
+
+  /// Takes a backup out of the trash.
+  public StoredCopy restore(String name) throws StorageFailure, IOException {
+    var copy = bucket.contents().findInTrash(name);
+    var what = copy.manifest().name();
+
+    if (context.dryRun()) {
+      return copy;
+    }
+    return recorded(
+        "bucket.restore",
+        "take out of the trash",
+        Map.of(copy.id(), what),
+        () -> {
+          bucket.restore(copy);
+          return copy;
+        });
+  }
+
+  /// Deletes backups permanently, after confirmation.
+  public Deleted delete(List<String> names) throws StorageFailure, IOException {
+    var contents = bucket.contents();
+    var chosen = new LinkedHashMap<String, String>();
+    for (var name : names) {
+      if (contents.unreadable().containsKey(name)) {
+        chosen.put(name, name);
+      } else {
+        var copy = contents.findAnywhere(name);
+        chosen.put(copy.id(), copy.manifest().name());
+      }
+    }
+    return free("bucket.delete", chosen, progress -> bucket.delete(chosen.keySet(), progress));
+  }
+
+  /// Deletes expired backups and unreferenced chunks, after confirmation.
+  public Deleted prune() throws StorageFailure, IOException {
+    var expired = namesById(bucket.contents().expired(context.now()));
+    return free("bucket.prune", expired, progress -> bucket.prune(expired.keySet(), progress));
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+
+  Bucket bucket() {
+    return bucket;
+  }
+
+  private interface Freeing {
+    Bucket.Freed run(Progress progress) throws StorageFailure;
+  }
+
+  private Deleted free(String verb, Map<String, String> copies, Freeing freeing)
+      throws StorageFailure, IOException {
+
+    var what = copies.isEmpty() ? GARBAGE : String.join(", ", copies.values());
+    if (context.dryRun()) {
+      return new Deleted(what, bucket.wouldFree(copies.keySet()));
+    }
+    context.confirm("this deletes %s in %s for good".formatted(what, bucket.name()));
+
+    try (var progress = context.progress(Activity.TRANSFER)) {
+      return new Deleted(
+          what, recorded(verb, "delete for good", copies, () -> freeing.run(progress)));
+    }
+  }
+
+  private static Map<String, String> namesById(List<StoredCopy> copies) {
+    var names = new LinkedHashMap<String, String>();
+    copies.forEach(copy -> names.put(copy.id(), copy.manifest().name()));
+    return names;
+  }
+
+  /// @param copies their names by their ids
+  private <T> T recorded(
+      String verb, String action, Map<String, String> copies, ChangeService.Unplanned<T> change)
+      throws StorageFailure, IOException {
+    var changes = context.changes(configuration());
+    var author = context.author();
+    var what =
+        copies.entrySet().stream()
+            .map(copy -> "%s, id %s".formatted(copy.getValue(), copy.getKey()))
+            .collect(Collectors.joining("; "));
+    return changes.perform(
+        new Intent(author.actor(), author.source(), verb, bucket.name(), List.of()),
+        "%s: %s %s".formatted(author.reason(), action, copies.isEmpty() ? GARBAGE : what),
+        change);
+  }
+
+  /// That of the pool or cluster which the options or the environment name, else the usual one.
+  private Optional<Configuration> configuration() throws StorageFailure, IOException {
+    var environment = context.environment();
+    var named = context.selector().configuration();
+    return ConfigurationFile.chosenPool(named, context.selector().directory(), environment)
+            .isPresent()
+        ? context.locator().locate("").configured().configuration()
+        : ConfigurationFile.ifThere(named, environment);
+  }
+}

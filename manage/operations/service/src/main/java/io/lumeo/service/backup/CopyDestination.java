@@ -1,0 +1,122 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.runs.CopyRun;
+import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.problem.Remedy;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.service.local.SystemLocator;
+import io.lumeo.service.pool.NewPool;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The TARGET of `lumeo snapshot copy` and `lumeo migration start`: a folder, a configured name, or
+/// `HOST:[POOL]`.
+///
+/// @param system the SYSTEM of its addresses
+/// @param pool empty for the only thin pool there
+public record CopyDestination(String system, Optional<String> pool) {
+  /// Reads it, and refuses with the commands to use what cannot hold copies as it is.
+  ///
+  /// @param retry the caller's action without its target
+  public static CopyDestination parse(String text, Remedy retry, SystemLocator locator)
+      throws StorageFailure, IOException {
+    var command = retry.command();
+    if (text.startsWith("/dev/") && !text.startsWith("/dev/shm/")) {
+      throw new StorageException.InvalidArgument(
+          "%1$s is a device, and copies go to a folder; if it is blank: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s /mnt/backup"
+              .formatted(Words.quoted(text), command));
+    }
+    if (Address.isForeignUrl(text)) {
+      throw new StorageException.InvalidArgument(
+          "'%s' is a URL; name a folder, HOST:GROUP/POOL, or s3://BUCKET/PREFIX".formatted(text));
+    }
+    int colon = text.lastIndexOf(':');
+    if (colon < 0 && text.matches("\\.\\.?|\\.{0,2}/.*|.*/")) {
+      return new CopyDestination(Address.systemOf(Path.of(text)), Optional.empty());
+    }
+    if (colon < 0) {
+      return configured(text, locator);
+    }
+    var system = text.substring(0, colon);
+    var pool = text.substring(colon + 1);
+    if (pool.matches("[/~].*|\\.\\.?(/.*)?")) {
+      throw new StorageException.InvalidArgument(
+          "a folder on another machine cannot hold copies directly; name a thin pool there (%s:GROUP/POOL), or mount the folder: mkdir -p remote && sshfs %s remote && %s ./remote"
+              .formatted(system, Words.quoted(text), command));
+    }
+    if (system.isEmpty() || system.startsWith("-")) {
+      throw new StorageException.InvalidArgument(
+          "'%s' names no system before its ':'; write HOST:GROUP/POOL".formatted(text));
+    }
+    return new CopyDestination(system, Optional.of(pool).filter(name -> !name.isEmpty()));
+  }
+
+  /// A bare word could be a folder or an ssh host too, so only a configured name is taken.
+  private static CopyDestination configured(String name, SystemLocator locator)
+      throws StorageFailure, IOException {
+    if (name.matches("[^-/][^/]*") && locator.locate(name).configured().isListed()) {
+      return new CopyDestination(name, Optional.empty());
+    }
+    throw new StorageException.NotFound(
+        "no configured system is called '%1$s'; write ./%1$s for a folder, or %2$s"
+            .formatted(
+                name,
+                name.contains("/")
+                    ? "local:%s for a thin pool of this machine".formatted(name)
+                    : "%s: for a machine that ssh reaches".formatted(name)));
+  }
+
+  /// Whether it is a folder that needs a new pool.
+  ///
+  /// @throws StorageException if none may be made there
+  boolean needsPool() throws StorageException {
+    var folder = Address.folderOf(system).orElse(null);
+    if (folder == null
+        || PoolDirectories.holdsPool(folder)
+        || PoolDirectories.holdsCluster(folder)) {
+      return false;
+    }
+    var parent = folder.toAbsolutePath().normalize().getParent();
+    if (parent != null && !Files.isDirectory(parent)) {
+      throw new StorageException.NotFound(
+          "there is no folder %s; mount its disk, or make it".formatted(parent));
+    }
+    return true;
+  }
+
+  /// Makes the pool, and says so.
+  OperationResult makePool() throws IOException {
+    var size = Words.bytes(NewPool.makeIn(Address.folderOf(system).orElseThrow()));
+    return OperationResult.done(
+        system, "", "made a pool of %s; it takes space as it fills".formatted(size));
+  }
+
+  /// Reads the pool. Messages call its system as the user did, since every folder's is `local`.
+  CopyTarget open(ServiceContext context) throws StorageFailure, IOException {
+    var host = context.open(system).host();
+    var named = new HostSettings(system, host.settings().location());
+    return CopyTarget.on(
+        new HostSetup(
+            named, host.system(), host.commands(), host.throughHelper(), host.blockDevices()),
+        pool);
+  }
+
+  /// The name of the hold on the last copied snapshot. Disks that rotate at one mount point each
+  /// need their own, so a folder's ends with its pool's id.
+  String holder(CopyTarget target) {
+    return CopyRun.holder(
+        Address.folderOf(system).isPresent()
+            ? "pool-" + target.pool().uuid().substring(0, 8)
+            : system);
+  }
+}

@@ -1,0 +1,106 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.agent.runs.CopyRun;
+import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.buckets.Bucket;
+import io.lumeo.buckets.BucketUrl;
+import io.lumeo.buckets.SnapshotDownload;
+import io.lumeo.buckets.StoredCopy;
+import io.lumeo.copies.Copied;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.Activity;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Restores a backup from a bucket into a pool.
+record CopyFromBucket(LocalContext context) {
+
+  /// Copies a backup.
+  ///
+  /// @param name what the snapshot is to be called; null for as in the bucket
+  List<OperationResult> copy(Address source, String target, @Nullable String name)
+      throws StorageFailure, IOException {
+    if (BucketUrl.isMeant(target)) {
+      throw new StorageFailure.Unsupported(
+          "a copy cannot go from one bucket to another directly; copy it to a folder first");
+    }
+    var lines = new ArrayList<OperationResult>();
+    try (var buckets = BucketService.open(context, source.system())) {
+      var bucket = buckets.bucket();
+      var copy = bucket.contents().find(source.path());
+      var locator = context.locator();
+      var destination =
+          CopyDestination.parse(target, RemedyAction.COPY_SNAPSHOT.of(source), locator);
+      if (destination.needsPool()) {
+        if (context.dryRun()) {
+          var what = "make a pool, and fetch " + Words.bytes(copy.manifest().dataBytes());
+          return List.of(OperationResult.would(destination.system(), copy.manifest().name(), what));
+        }
+        lines.add(destination.makePool());
+      }
+      var there = destination.open(context);
+      var configuration = locator.locate(destination.system()).open().configuration();
+      try (var place = context.workspace(configuration)) {
+        var run = new CopyRun(place.changes(), place.recorder(), context.author());
+        var called =
+            name == null
+                ? there.copyName(
+                    copy.manifest().volumeUuid(),
+                    copy.manifest().volume(),
+                    copy.manifest().snapshot())
+                : name;
+        lines.add(download(run, bucket, copy, there, called));
+      }
+    }
+    return lines;
+  }
+
+  private OperationResult download(
+      CopyRun run, Bucket bucket, StoredCopy copy, CopyTarget there, String name)
+      throws StorageFailure, IOException {
+    var host = there.host();
+    CopyRun.checkWithinReach(host);
+    var manifest = copy.manifest();
+    var source = new Address(bucket.name(), manifest.name()).toString();
+    var download =
+        new SnapshotDownload(bucket, copy, host.system(), there.inventory(), there.pool());
+    if (context.dryRun() && download.there().isPresent()) {
+      return OperationResult.done(host.name(), source, "nothing would change: it is there already");
+    }
+    if (context.dryRun()) {
+      download.rehearse(name);
+      return OperationResult.would(
+          host.name(),
+          source,
+          "fetch up to "
+              + Words.bytes(manifest.dataBytes())
+              + CopyRun.suffix(download.sectorSizes().warnings()));
+    }
+    try (var progress = context.progress(Activity.TRANSFER)) {
+      var copied =
+          run.recorded(
+              host,
+              manifest.snapshotUuid(),
+              "%s to %s".formatted(source, host.name()),
+              () -> download.copy(name, run.applier(), progress),
+              done -> "%s, id %s, %s".formatted(source, copy.id(), words(there, copy, done)));
+      return OperationResult.done(host.name(), source, words(there, copy, copied));
+    }
+  }
+
+  private static String words(CopyTarget there, StoredCopy copy, Copied copied) {
+    var name = there.nameOf(copy.manifest().volume() + "@" + copied.name());
+    return copied.unchanged()
+        ? "unchanged: it is here as %s already".formatted(name)
+        : "here as %s: %s fetched, all sums match"
+                .formatted(name, Words.bytes(copied.carriedBytes()))
+            + CopyRun.suffix(copied.warnings());
+  }
+}

@@ -1,0 +1,25 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.snapshot.ResolvedSnapshot;
+import io.lumeo.service.snapshot.SnapshotReport;
+import io.lumeo.storage.Address;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The results of a copy.
+///
+/// @param source the snapshot that was copied; null if it came from a bucket
+/// @param copy null in a dry run, and for a copy from a bucket
+public record CopyReport(
+    List<OperationResult> results, @Nullable SnapshotReport source, @Nullable Copy copy) {
+  /// Where a new copy is.
+  ///
+  /// @param home the target that names the pool of the source, to copy it back
+  public record Copy(Address address, boolean inBucket, String home) {}
+
+  static CopyReport of(ResolvedSnapshot found, List<OperationResult> results, @Nullable Copy copy) {
+    return new CopyReport(
+        results, new SnapshotReport(found.snapshot(), found.name(), results), copy);
+  }
+}

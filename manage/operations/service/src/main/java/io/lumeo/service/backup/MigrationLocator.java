@@ -1,0 +1,167 @@
+package io.lumeo.service.backup;
+
+import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.Migration;
+import io.lumeo.agent.runs.MigrationStatus;
+import io.lumeo.agent.runs.Migrator.Sides;
+import io.lumeo.agent.runs.Migrator.Target;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.config.PoolConfiguration;
+import io.lumeo.service.local.ConfiguredHosts;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Finds migrations by the address of their volume, and starts them towards targets that need not
+/// be configured: directories and ssh hosts.
+public record MigrationLocator(LocalContext context, MigrationService migrations) {
+  /// The result of a start.
+  ///
+  /// @param action what is done, as an imperative
+  /// @param status null in a dry run
+  /// @param carriedBytes null if the agent copies the data
+  public record Result(
+      String action, @Nullable MigrationStatus status, @Nullable Long carriedBytes) {}
+
+  /// The migration of an address, by its id or by the name that its volume had at the start.
+  public Migration find(Address address) throws IOException {
+    var configuration = migrations.store().read();
+    var host =
+        address.system().isEmpty()
+            ? null
+            : context.configurations().hostOf(address.system(), configuration).name();
+    var found =
+        Migration.allOf(configuration).stream()
+            .filter(one -> host == null || one.source().host().matches(host))
+            .filter(one -> isCalled(one, address.path()))
+            .toList();
+    if (found.isEmpty()) {
+      throw new StorageException.NotFound(
+          "%s has no migration under way".formatted(address.quoted()),
+          RemedyAction.LIST_MIGRATIONS.of().withInstruction("'{command}' shows those that are"));
+    }
+    if (found.size() > 1) {
+      throw new StorageException.InvalidArgument(
+          "several volumes of that name move; name one of the migrations: "
+              + found.stream().map(Migration::id).collect(Collectors.joining(", ")));
+    }
+    return found.getFirst();
+  }
+
+  /// Starts a migration; one that is under way catches up.
+  ///
+  /// @param name of the new volume; null for that of the old
+  public Result start(Address address, String target, @Nullable String name, String schedule)
+      throws StorageFailure, IOException, InterruptedException {
+    var configuration = migrations.store().read();
+    var names = context.readConfigured(address.system());
+    var volume = names.volume(address.path());
+    var destination = destination(address, target, configuration);
+    var isDry = context.dryRun();
+    var what = "begin to move %s to %s".formatted(address, target);
+    if (!isDry) {
+      identify(configuration);
+    }
+    for (var running : Migration.allOf(configuration)) {
+      if (running.settings().volume().equals(volume.uuid())) {
+        var sides = migrations.sides(running);
+        checkSame(sides, destination, name);
+        var carried = isDry ? null : migrations.catchUp(sides);
+        return new Result("catch up: " + running.id(), isDry ? null : sides.status(), carried);
+      }
+    }
+    Migration.checkArrivalFinished(configuration, volume); // before a pool is made
+    if (Address.folderOf(destination.system()).isPresent() && !destination.needsPool()) {
+      // A folder that the volume came from may have that migration in a configuration of its own.
+      var ofTarget = context.configurations().fileOf(destination.system());
+      Migration.checkArrivalFinished(ofTarget.read(), volume);
+    }
+    if (destination.needsPool()) {
+      if (isDry) {
+        return new Result("make a pool there, and " + what, null, null);
+      }
+      context.warn(target + ": " + destination.makePool().message());
+    }
+    var started = migrations.start(address, target(destination, name, configuration), schedule);
+    return new Result(
+        what, isDry ? null : migrations.status(started.migration()), started.carriedBytes());
+  }
+
+  private CopyDestination destination(Address address, String target, Configuration configuration)
+      throws StorageFailure, IOException {
+    return configuration.hosts().stream().anyMatch(host -> host.name().equals(target))
+        ? new CopyDestination(target, Optional.empty())
+        : CopyDestination.parse(
+            target, RemedyAction.START_MIGRATION.of(address), context.locator());
+  }
+
+  /// A host that the configuration lacks becomes the migration's own. Under `hosts`, the policies
+  /// and growth rules for all hosts would begin to act on it.
+  private Target target(
+      CopyDestination destination, @Nullable String name, Configuration configuration)
+      throws StorageFailure, IOException {
+    var system = destination.system();
+    var folder = Address.folderOf(system).map(path -> path.toAbsolutePath().normalize());
+    var listed =
+        folder.isPresent()
+            ? PoolConfiguration.hostOf(configuration, folder.get())
+            : Optional.of(ConfiguredHosts.settings(system, configuration.hosts()))
+                .filter(configuration.hosts()::contains);
+    if (listed.isPresent()) {
+      return new Target(listed.get(), Optional.empty(), destination.pool(), name);
+    }
+    var location = context.locator().locate(system).configured().setup().settings().location();
+    var called = folder.map(path -> String.valueOf(path.getFileName())).orElse(system);
+    return new Target(
+        location.directory().isPresent() && folder.isPresent()
+            ? ConfiguredHosts.inFolder(called, folder.get())
+            : new HostSettings(called, location),
+        Optional.of(folder.map(Address::systemOf).orElse(system)),
+        destination.pool(),
+        name);
+  }
+
+  private void checkSame(Sides sides, CopyDestination destination, @Nullable String name)
+      throws StorageFailure, IOException {
+    var migration = sides.migration();
+    if (destination.needsPool()
+        || (name != null && !name.equals(migration.settings().name()))
+        || !isSamePool(sides, target(destination, name, sides.configuration()))) {
+      throw new StorageFailure.Refused(
+          "it moves to %s already; finish or cancel that first".formatted(migration.destination()));
+    }
+  }
+
+  private static boolean isSamePool(Sides sides, Target wanted) throws StorageFailure {
+    return wanted
+            .host()
+            .location()
+            .identity()
+            .equals(sides.target().settings().location().identity())
+        && CopyTarget.on(sides.target(), wanted.pool())
+            .poolName()
+            .equals(sides.migration().copies().pool());
+  }
+
+  private static boolean isCalled(Migration migration, String path) {
+    var source = migration.source();
+    return List.of(migration.id(), source.name().text(), source.pool() + "/" + source.name())
+        .contains(path);
+  }
+
+  /// Gives the state its installation ID, if no agent has yet. Without one, an agent of the target
+  /// would take half a copy for its own, and remove it.
+  private void identify(Configuration configuration) throws IOException {
+    try (var place = context.workspace(Optional.of(configuration))) {
+      place.identify();
+    }
+  }
+}

@@ -1,0 +1,143 @@
+package io.lumeo.service.change;
+
+import io.lumeo.agent.AdmissionCheck;
+import io.lumeo.agent.ChangeRequest;
+import io.lumeo.agent.ChangeResult;
+import io.lumeo.service.ChangeReport;
+import io.lumeo.service.OpenSystem;
+import io.lumeo.service.Requester;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.PlanView;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Takes the changes of one request through the [ChangeService], on the terms of its [Requester].
+public final class ChangeRunner {
+  private final ServiceContext context;
+  private final Requester requester;
+  private final OpenSystem target;
+  private final List<ChangeResult> results = new ArrayList<>();
+  private final Map<String, Boolean> confirmed = new HashMap<>();
+  private @Nullable ChangeSet request;
+
+  private ChangeRunner(ServiceContext context, OpenSystem target) {
+    this.context = context;
+    this.requester = context.requester();
+    this.target = target;
+  }
+
+  /// Builds a value from the current inventory. Called again if the pool changes concurrently.
+  @FunctionalInterface
+  public interface Lookup<T> {
+    T in(NameResolver names) throws StorageFailure, IOException;
+  }
+
+  /// Applies one change, or plans it in a dry run.
+  public static ChangeReport one(ServiceContext context, String system, Lookup<Change> change)
+      throws StorageFailure, IOException {
+    return run(context, system, names -> ChangeSet.of(change.in(names)));
+  }
+
+  /// Applies changes in order until one fails, or plans them in a dry run.
+  public static ChangeReport run(ServiceContext context, String system, Lookup<ChangeSet> changes)
+      throws StorageFailure, IOException {
+    var target = context.open(system);
+    try {
+      return new ChangeRunner(context, target).applyAll(changes);
+    } finally {
+      context.changed(target.host().name());
+    }
+  }
+
+  private ChangeReport applyAll(Lookup<ChangeSet> lookup) throws StorageFailure, IOException {
+    apply(inventory -> {
+      requester.audited(false);
+      request = lookup.in(target.naming().apply(inventory));
+      return request.changes().getFirst();
+    });
+    var all = Objects.requireNonNull(request);
+    try {
+      for (var next : all.changes().subList(1, all.changes().size())) {
+        apply(_ -> next);
+      }
+    } catch (StorageFailure | IOException failure) {
+      requester.partlyDone(new ChangeReport(results));
+      throw failure;
+    }
+    return report(all);
+  }
+
+  private void apply(ChangeRequest.Wish wish) throws StorageFailure, IOException {
+    results.add(PlanProgress.retrying(requester, progress -> attempt(wish, progress)));
+  }
+
+  private ChangeResult attempt(ChangeRequest.Wish wish, PlanProgress progress)
+      throws StorageFailure, IOException {
+    var system = target.host().system();
+    var change =
+        new ChangeRequest(system, context.author(), wish)
+            .reportingTo(progress)
+            .confirmedBy(plan -> {
+              boolean isBinding = confirm(plan);
+              requester.applying(plan.id());
+              requester.audited(true);
+              progress.start();
+              return isBinding;
+            });
+    requester.expectedSequence().ifPresent(change::atSequence);
+    var changes = context.changes(target.configuration()).guardedBy(this::admit);
+    try (var _ = system.keepOpen()) {
+      return changes.dryRun(context.dryRun()).change(change);
+    }
+  }
+
+  private AdmissionCheck.Verdict admit(StorageSystem system, Change change) throws StorageFailure {
+    var verdict = Guards.of(context, target.host(), target.configuration()).judge(system, change);
+    requester.audited(verdict instanceof AdmissionCheck.Closed);
+    return verdict;
+  }
+
+  /// Asks once for each loss, however often the change is tried. Moving to the trash is no loss.
+  private boolean confirm(PlanView plan) throws IOException {
+    var wanted = Objects.requireNonNull(request);
+    var loss = wanted.loss() == null ? plan.loss() : wanted.loss();
+    if (loss == null
+        || plan.steps().isEmpty()
+        || (wanted.changes().getFirst() instanceof Change.Trash(_, var time)
+            && time.isPositive())) {
+      return false;
+    }
+    if (!confirmed.containsKey(loss)) {
+      confirmed.put(loss, requester.confirm(loss));
+    }
+    return confirmed.get(loss);
+  }
+
+  private ChangeReport report(ChangeSet done) {
+    var before = results.getFirst().inventory().orElseThrow();
+    var policies = new HostPolicies(target.host().name(), target.configuration());
+    var deleted = new ArrayList<Volume>();
+    var deselections = new ArrayList<ChangeReport.Deselection>();
+    for (var change : done.changes()) {
+      if (change instanceof Change.Trash(var uuid, _)) {
+        before.volume(uuid).ifPresent(deleted::add);
+      } else if (change instanceof Change.Delete(var uuid, _)) {
+        before.volume(uuid).ifPresent(deleted::add);
+      } else if (change instanceof Change.Rename(var uuid, var name)) {
+        deselections.addAll(policies.deselections(before.volume(uuid).orElseThrow(), name, before));
+      }
+    }
+    var idle = deleted.isEmpty() ? List.<String>of() : policies.onlyOf(deleted, before);
+    return new ChangeReport(results, done.summary(), done.hints(), idle, deselections);
+  }
+}

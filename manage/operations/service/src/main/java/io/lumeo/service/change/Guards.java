@@ -1,0 +1,44 @@
+package io.lumeo.service.change;
+
+import io.lumeo.agent.AdmissionCheck;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.watch.OverProvisioningGuard;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.mount.MountGuard;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import java.io.IOException;
+import java.util.Optional;
+
+/// The admission checks of manual changes: mounted volumes, then the over-provisioning limits.
+public final class Guards {
+  private Guards() {}
+
+  public static AdmissionCheck of(
+      ServiceContext context, HostSetup host, Optional<Configuration> configuration) {
+    return MountGuard.of(
+        host.settings().location().directory(),
+        (system, change) ->
+            configuration.isPresent() && OverProvisioningGuard.concern(change)
+                ? checkLimits(context, configuration.get(), system, change)
+                : new AdmissionCheck.Open());
+  }
+
+  private static AdmissionCheck.Verdict checkLimits(
+      ServiceContext context, Configuration configuration, StorageSystem system, Change change)
+      throws StorageFailure {
+    try {
+      return context.withState(
+          configuration,
+          "samples",
+          samples ->
+              new OverProvisioningGuard(configuration, samples)
+                  .judge(system.inventory(), change, context.now()));
+    } catch (IOException e) {
+      throw new StorageFailure.Refused(
+          "what the agent has measured cannot be read: " + e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,109 @@
+package io.lumeo.service.change;
+
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.VolumeSelection;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.PolicyEditor;
+import io.lumeo.configuration.PolicySettings;
+import io.lumeo.configuration.Selector;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.ChangeReport.Deselection;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// What a change made by hand means for the policies of one host. It reads and asks nothing, so it
+/// cannot make that change fail.
+///
+/// @param host its configured name
+/// @param configuration empty if none covers it
+record HostPolicies(String host, Optional<Configuration> configuration) {
+  /// The policies that select some of these volumes and no others.
+  List<String> onlyOf(List<Volume> volumes, Inventory inventory) {
+    return policies()
+        .filter(policy -> {
+          var selected = policy.volumes(host, inventory);
+          return !selected.isEmpty() && volumes.containsAll(selected);
+        })
+        .map(ResolvedPolicy::id)
+        .toList();
+  }
+
+  List<Deselection> deselections(Volume volume, String newName, Inventory before) {
+    var renamed = Records.with(volume, "name", newName);
+    var after = before.withVolume(renamed);
+    return policies()
+        .filter(policy -> policy.losesByRename(host, before, volume, newName))
+        .map(policy ->
+            new Deselection(
+                policy.id(), newName, remedy(policy.settings(), volume, renamed, after)))
+        .toList();
+  }
+
+  private Stream<ResolvedPolicy> policies() {
+    return configuration.stream().flatMap(it -> it.policies().stream()).map(ResolvedPolicy::of);
+  }
+
+  private Remedy remedy(PolicySettings policy, Volume old, Volume renamed, Inventory after) {
+    var paths = new LinkedHashSet<String>();
+    for (var selector : policy.volumes()) {
+      var isOldName = path(selector).equals(after.nameOf(old)) && isPlain(selector);
+      paths.add(isOldName ? after.nameOf(renamed) : path(selector));
+    }
+    paths.add(after.nameOf(renamed));
+    if (!policy.volumes().stream().allMatch(this::isPlain)
+        || !mends(paths, policy, renamed, after)) {
+      return RemedyAction.SHOW_POLICY
+          .of(policy.id())
+          .withInstruction("correct its volumes in the configuration: {command}")
+          .withOptions(options(List.of()));
+    }
+    return RemedyAction.EDIT_POLICY
+        .of(policy.id())
+        .withInstruction("to go on: {command}")
+        .withOptions(options(List.copyOf(paths)));
+  }
+
+  /// `policy set` replaces all selectors, and an address has no tags and one host.
+  private boolean isPlain(Selector selector) {
+    return selector.tags().isEmpty() && selector.host().text().equals(host);
+  }
+
+  private static String path(Selector selector) {
+    return selector.pool() + "/" + selector.name();
+  }
+
+  /// Whether `policy set` takes these paths, and the policy then selects the volume.
+  private boolean mends(
+      Iterable<String> paths, PolicySettings policy, Volume renamed, Inventory after) {
+    var names = new NameResolver(after);
+    var selectors = new ArrayList<Selector>();
+    try {
+      for (var path : paths) {
+        selectors.add(PolicyEditor.selector(names, path));
+      }
+    } catch (StorageFailure _) {
+      return false; // another of its volumes is gone, and only its owner knows whether for good
+    }
+    return VolumeSelection.selected(host, after, selectors, policy.except()).contains(renamed);
+  }
+
+  /// It names the file and the host, so that it runs in any folder.
+  private List<String> options(List<String> paths) {
+    var words = new ArrayList<String>();
+    paths.forEach(path -> words.addAll(List.of("--volume", new Address(host, path).toString())));
+    configuration
+        .flatMap(Configuration::file)
+        .ifPresent(file -> words.addAll(List.of("--config", file.toString())));
+    return words;
+  }
+}

@@ -1,0 +1,66 @@
+package io.lumeo.service.change;
+
+import io.lumeo.service.Activity;
+import io.lumeo.service.Requester;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.RetryWindow;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/// The progress of a plan, which also cancels it at the requester's timeout.
+final class PlanProgress implements Progress {
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
+
+  private final Requester requester;
+  private final Progress listener;
+  private volatile @Nullable Long startNanos;
+
+  private PlanProgress(Requester requester, Progress listener) {
+    this.requester = requester;
+    this.listener = listener;
+  }
+
+  @FunctionalInterface
+  interface Work<T> {
+    T run(PlanProgress progress) throws StorageFailure, IOException;
+  }
+
+  /// Runs the work. An attempt that finds its object busy has changed nothing, so it is repeated.
+  static <T> T retrying(Requester requester, Work<T> work) throws StorageFailure, IOException {
+    var retries = new RetryWindow(requester.busyTimeout(), RETRY_INTERVAL);
+    while (true) {
+      try (var listener = requester.progress(Activity.STEPS)) {
+        return work.run(new PlanProgress(requester, listener));
+      } catch (StorageFailure.Busy busy) {
+        if (requester.busyTimeout().isZero() || requester.stop().isAsked() || !retries.goesOn()) {
+          throw busy;
+        }
+      } catch (StorageFailure.Cancelled cancelled) {
+        throw requester.timeout() == null || requester.stop().isAsked()
+            ? cancelled
+            : new StorageFailure.TimedOut("its time was over: " + cancelled.getMessage());
+      }
+    }
+  }
+
+  /// Called after confirmation: at a prompt, Ctrl-C must end the process and time does not count.
+  void start() {
+    requester.stop().arm();
+    startNanos = System.nanoTime();
+  }
+
+  @Override
+  public void report(String what, long done, long total) {
+    listener.report(what, done, total);
+  }
+
+  @Override
+  public boolean isCancelled() {
+    var start = startNanos;
+    var timeout = requester.timeout();
+    return listener.isCancelled()
+        || (timeout != null && start != null && System.nanoTime() - start >= timeout.toNanos());
+  }
+}

@@ -1,0 +1,67 @@
+package io.lumeo.service.change;
+
+import io.lumeo.agent.ChangeResult;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.ChangeReport;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.storage.PlanView;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.UnfinishedPlan;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/// Lists, resumes and rolls back interrupted plans.
+public record PlanService(LocalContext context) {
+  /// Does not open the state database.
+  public List<PlanView> list(String system) throws StorageFailure, IOException {
+    return context.locator().locate(system).configured().setup().system().unfinished().stream()
+        .map(PlanView::of)
+        .toList();
+  }
+
+  public PlanView show(String system, String id) throws StorageFailure, IOException {
+    return PlanView.of(find(context.open(system).host().system(), id));
+  }
+
+  /// Completes a plan, or with `undo` rolls it back after confirmation.
+  public ChangeReport settle(String system, String id, boolean undo)
+      throws StorageFailure, IOException {
+    var target = context.open(system);
+    var storage = target.host().system();
+    var half = find(storage, id);
+    if (context.dryRun()) {
+      return new ChangeReport(
+          List.of(
+              new ChangeResult(half.plan(), Optional.of(storage.inventory()), Optional.empty())));
+    }
+    if (undo) {
+      context.confirm("what plan %s has done so far is taken back".formatted(id));
+    }
+    var changes = context.changes(target.configuration());
+    var outcome =
+        PlanProgress.retrying(
+            context.requester(),
+            progress -> {
+              progress.start();
+              return undo
+                  ? changes.undo(storage, context.author(), half, progress)
+                  : changes.finish(storage, context.author(), half, progress);
+            });
+    return new ChangeReport(
+        List.of(new ChangeResult(half.plan(), Optional.empty(), Optional.of(outcome))));
+  }
+
+  private static UnfinishedPlan find(StorageSystem system, String id) throws StorageFailure {
+    return system.unfinished().stream()
+        .filter(half -> half.plan().id().equals(id))
+        .findFirst()
+        .orElseThrow(() ->
+            new StorageFailure.NotFound(
+                "there is no unfinished plan %s on %s"
+                    .formatted(Words.printable(id), system.name()),
+                RemedyAction.LIST_PLANS.of().withInstruction("see '{command}'")));
+  }
+}

@@ -1,0 +1,91 @@
+package io.lumeo.service.cluster;
+
+import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.http.Role;
+import io.lumeo.s3.AccessKey;
+import io.lumeo.s3.AccessKeyView;
+import io.lumeo.s3.AccessKeys;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Manages the S3 access keys of a cluster. A key is identified by its name or ID.
+public record AccessKeyService(ChosenCluster cluster) {
+  public List<AccessKeyView> list() throws StorageFailure {
+    return with("list the keys", AccessKeys::list);
+  }
+
+  /// Creates a key. Its secret is returned only here.
+  ///
+  /// @param limits each `BUCKET` or `BUCKET/PREFIX`; empty for all buckets
+  /// @param validFor null until it is revoked
+  public AccessKeys.Issued create(
+      String name, Role role, List<String> limits, @Nullable Duration validFor)
+      throws StorageFailure, IOException {
+    return cluster.change(
+        "key.create",
+        "keys/" + name,
+        "make the access key %s, as %s of %s".formatted(name, Records.word(role), reach(limits)),
+        () -> with("make the key", keys -> keys.create(name, role, limits, validFor)));
+  }
+
+  /// Enables a key that a restore has suspended.
+  public AccessKey confirm(String name) throws StorageFailure, IOException {
+
+    var key = with("confirm the key", keys -> keys.named(name));
+    cluster.change(
+        "key.confirm",
+        "keys/" + key.name(),
+        "confirm the access key %s, %s".formatted(key.name(), key.id()),
+        () ->
+            with(
+                "confirm the key",
+                keys -> {
+                  keys.confirm(key);
+                  return key;
+                }));
+    return key;
+  }
+
+  /// Revokes a key, after confirmation.
+  public AccessKey revoke(String name) throws StorageFailure, IOException {
+
+    var key = with("revoke the key", keys -> keys.named(name));
+    cluster.context().confirm("whoever uses the key '%s' is locked out".formatted(key.name()));
+    cluster.change(
+        "key.delete",
+        "keys/" + key.name(),
+        "revoke the access key %s, %s".formatted(key.name(), key.id()),
+        () ->
+            with(
+                "revoke the key",
+                keys -> {
+                  keys.revoke(key);
+                  return key;
+                }));
+    return key;
+  }
+
+  /// Describes the limits of a key.
+  public static String reach(List<String> prefixes) {
+    return prefixes.isEmpty() ? "all buckets" : String.join(" ", prefixes);
+  }
+
+  private interface Work<T> {
+    T with(AccessKeys keys) throws IOException;
+  }
+
+  private <T> T with(String what, Work<T> work) throws StorageFailure {
+    try {
+      return cluster
+          .administration()
+          .withFiles(what, files -> work.with(new AccessKeys(files, InstantSource.system())));
+    } catch (IOException e) {
+      throw ClusterAdministration.failure(what, e);
+    }
+  }
+}

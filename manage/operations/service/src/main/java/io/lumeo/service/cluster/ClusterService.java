@@ -1,0 +1,187 @@
+package io.lumeo.service.cluster;
+
+import io.lumeo.cluster.driver.AddedDisksView;
+import io.lumeo.cluster.driver.ClusterView;
+import io.lumeo.cluster.driver.ExtentView;
+import io.lumeo.cluster.driver.NodeView;
+import io.lumeo.cluster.driver.RollingUpgrade;
+import io.lumeo.cluster.driver.ScrubView;
+import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Software;
+import io.lumeo.commands.Command;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/// Inspects a cluster and changes its nodes. A change returns when the masters have accepted it;
+/// [#status] shows the work that follows.
+public record ClusterService(ChosenCluster cluster) {
+  /// An upgrade.
+  ///
+  /// @param commands what restarts the node of each step
+  public record Upgrade(String version, List<RollingUpgrade.Step> steps, List<String> commands) {}
+
+  public ClusterView status() throws StorageFailure {
+    return cluster.administration().status();
+  }
+
+  /// Counts the space now.
+  public ClusterView scan() throws StorageFailure {
+    return cluster.administration().scan();
+  }
+
+  public List<ExtentView> extents(String volume) throws StorageFailure {
+    return cluster.administration().extents(cluster.names().volumeOrSnapshot(volume).uuid());
+  }
+
+  /// Begins or ends the maintenance or decommission of a datanode.
+  public NodeView setMode(String node, NodeMode mode) throws StorageFailure, IOException {
+    var verb =
+        switch (mode) {
+          case MAINTENANCE -> "node.maintenance";
+          case DECOMMISSIONING -> "node.decommission";
+          case IN_SERVICE -> "node.resume";
+        };
+    return cluster.change(
+        verb,
+        "nodes/" + node,
+        "set %s to %s".formatted(node, Records.word(mode)),
+        () -> cluster.administration().setMode(node, mode));
+  }
+
+  public void rebalance(boolean running) throws StorageFailure, IOException {
+    cluster.change(
+        "cluster.change",
+        "cluster",
+        running ? "start a rebalance" : "stop the rebalance",
+        () -> cluster.administration().rebalance(running));
+  }
+
+  /// @param bytesPerSecond for each datanode; 0 for no limit
+  public ClusterView limitRepair(long bytesPerSecond) throws StorageFailure, IOException {
+    return cluster.change(
+        "cluster.change",
+        "cluster",
+        describeLimit(bytesPerSecond),
+        () -> cluster.administration().limitRepair(bytesPerSecond));
+  }
+
+  public static String describeLimit(long bytesPerSecond) {
+    return bytesPerSecond == 0
+        ? "repair has no limit"
+        : "repair is limited to %s a second for each datanode"
+            .formatted(Words.bytes(bytesPerSecond));
+  }
+
+  public ScrubView scrubStatus(String node) throws StorageFailure {
+    return cluster.administration().scrub(node, ScrubAction.NONE);
+  }
+
+  /// Starts or stops the scrub of a datanode.
+  public ScrubView scrub(String node, ScrubAction action) throws StorageFailure, IOException {
+    return action == ScrubAction.NONE
+        ? scrubStatus(node)
+        : cluster.change(
+            "node.scrub",
+            "nodes/" + node,
+            "%s the scrub of %s".formatted(Records.word(action), node),
+            () -> cluster.administration().scrub(node, action));
+  }
+
+  /// Creates a secret with which one node can join, once.
+  public String newToken(Peer.Role role, Duration validFor) throws StorageFailure, IOException {
+    return cluster.change(
+        "cluster.token",
+        "cluster",
+        "make a token for one " + Records.word(role),
+        () -> cluster.administration().newToken(role, validFor));
+  }
+
+  /// Has a running datanode use the new disks in its configuration file.
+  public AddedDisksView addDisks(String node) throws StorageFailure, IOException {
+    return cluster.change(
+        "node.add-disks",
+        "nodes/" + node,
+        "add disks to " + node,
+        () -> cluster.administration().addDisks(node));
+  }
+
+  public NodeView addMaster(String node, String address, String raftAddress)
+      throws StorageFailure, IOException {
+    return cluster.change(
+        "node.create",
+        "nodes/" + node,
+        "add the master " + node,
+        () -> cluster.administration().addMaster(node, address, raftAddress));
+  }
+
+  /// Removes a node and revokes its certificate, after confirmation.
+  public void remove(String node) throws StorageFailure, IOException {
+    int extents = Objects.requireNonNullElse(cluster.administration().node(node).extents(), 0);
+    cluster
+        .context()
+        .confirm(
+            node
+                + " leaves the cluster"
+                + (extents == 0 ? "" : ", and its %d replicas are lost".formatted(extents)));
+    cluster.change(
+        "node.delete",
+        "nodes/" + node,
+        "remove " + node,
+        () -> cluster.administration().remove(node));
+    cluster.context().changed(cluster.system().name());
+  }
+
+  /// Revokes the certificate of a node or an administrator, after confirmation.
+  public void revoke(Peer peer) throws StorageFailure, IOException {
+    var whose = "the certificate of %s %s".formatted(Records.word(peer.role()), peer.id());
+    cluster.context().confirm(whose + " is refused from now on");
+    cluster.change(
+        "cluster.revoke",
+        "cluster",
+        "revoke " + whose,
+        () -> {
+          cluster.administration().revoke(peer);
+          return peer;
+        });
+  }
+
+  /// Restarts the nodes one at a time, while the cluster stays healthy.
+  ///
+  /// @param all whether to include nodes that already run this version
+  public Upgrade upgrade(RestartCommand restart, boolean all, Consumer<String> progress)
+      throws StorageFailure, IOException {
+    var stop = cluster.context().requester().stop();
+    var upgrade =
+        cluster
+            .administration()
+            .upgrade(
+                new RollingUpgrade.Settings(restart, restart.deadline(), progress, stop::isAsked));
+    var plan = upgrade.plan(all);
+    var lines = new ArrayList<String>();
+    for (var step : plan) {
+      lines.add("%s # runs %s".formatted(Command.of(restart.wordsFor(step)), step.runs()));
+    }
+    var result = new Upgrade(Software.CURRENT.toString(), plan, lines);
+    if (!plan.isEmpty() && !cluster.context().dryRun()) {
+      stop.arm();
+      cluster.change(
+          "cluster.change",
+          "cluster",
+          "upgrade to " + result.version(),
+          () -> {
+            upgrade.run(plan);
+            return result;
+          });
+    }
+    return result;
+  }
+}

@@ -1,0 +1,169 @@
+package io.lumeo.service.cluster;
+
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileQuery.Scope;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.cluster.FileService.Outcome;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Prepares changes of files. Each first asks for confirmation if it would lose data.
+record FileChanges(FileStore files, ChosenCluster cluster) {
+  /// A change that needs no further question.
+  interface Agreed {
+    Outcome make() throws IOException;
+  }
+
+  /// What keeps an upload to this path from replacing more than was agreed to.
+  Precondition mayReplace(String path) throws IOException {
+    if (!cluster.context().requester().prompts()
+        || !FolderRule.of(path, files.rules()).keepVersions().isZero()) {
+      return Precondition.NONE;
+    }
+    var old = files.head(path).filter(file -> !file.deleteMarker()).orElse(null);
+    if (old == null) {
+      return new Precondition.Absent();
+    }
+    cluster.context().confirm(FileDescriptions.of(old) + " will be replaced for good");
+    return new Precondition.HasEtag(old.etag());
+  }
+
+  /// @param progress is told of the files of a folder
+  Agreed delete(String name, boolean now, boolean recursive, Progress progress) throws IOException {
+    // A script's "$DIR/" comes to this when the variable is not set.
+    if (name.equals("/")) {
+      throw new ClusterException(
+          ClusterException.Code.INVALID,
+          "that is the root, which holds all files and is never deleted; name a folder in it");
+    }
+    var scope = now ? Scope.VERSIONS : Scope.CURRENT;
+    var folder = recursive ? FileNames.folder(files, name, scope) : Optional.<String>empty();
+    if (folder.isPresent()) {
+      var changes = new FolderChanges(files, folder.get(), progress);
+      return now ? changes.purge(cluster.context()) : changes.delete(cluster.context());
+    }
+    FileNames.requireNoFolder(
+        files,
+        name,
+        scope,
+        it ->
+            cluster.remedy(
+                now ? RemedyAction.DELETE_DIRECTORY : RemedyAction.TRASH_DIRECTORY,
+                it,
+                "to delete all files in it: {command}"));
+    var file = now ? FileNames.version(files, name) : FileNames.file(files, name);
+    if (now || !file.latest()) {
+      return purge(file, FileNames.isId(name) ? List.of(file) : versions(file.path()));
+    }
+    var keep = FolderRule.of(file.path(), files.rules()).keepDeleted();
+    if (keep.isZero()) {
+      cluster
+          .context()
+          .confirm(FileDescriptions.of(file) + " will be lost: its folder has no trash");
+    }
+    return () -> {
+      var _ = files.delete(file.path(), new Precondition.HasEtag(file.etag()));
+      var how = keep.isZero() ? " for good" : "; the trash keeps it " + FileDescriptions.time(keep);
+      return new Outcome("deleted " + FileDescriptions.of(file) + how, file);
+    };
+  }
+
+  /// The oldest first, so that none becomes the latest on the way.
+  private Agreed purge(FileVersion named, List<FileVersion> versions) throws IOException {
+    long count = versions.stream().filter(version -> !version.deleteMarker()).count();
+    var what = "%s of %s".formatted(FileDescriptions.count(count, "version"), named.path());
+    cluster.context().confirm(what + " will be lost");
+    return () -> {
+      for (var version : versions.reversed()) {
+        files.purge(version.id());
+      }
+      return new Outcome("deleted " + what + " for good", named);
+    };
+  }
+
+  private List<FileVersion> versions(String path) throws IOException {
+    var found = new ArrayList<FileVersion>();
+    for (var query = FileQuery.of(Scope.VERSIONS, path, ""); query != null; ) {
+      var page = files.list(query);
+      page.files().stream().filter(file -> file.path().equals(path)).forEach(found::add);
+      query = page.next() != null && page.next().after().equals(path) ? page.next() : null;
+    }
+    return found;
+  }
+
+  /// @param progress is told of the files of a folder
+  Agreed restore(String name, boolean recursive, Progress progress) throws IOException {
+    var folder = recursive ? FileNames.folder(files, name, Scope.TRASH) : Optional.<String>empty();
+    if (folder.isPresent()) {
+      return new FolderChanges(files, folder.get(), progress).restore();
+    }
+    FileNames.requireNoFolder(
+        files,
+        name,
+        Scope.TRASH,
+        it ->
+            cluster.remedy(
+                RemedyAction.UNDELETE_DIRECTORY,
+                it,
+                "to restore all its files from the trash: {command}"));
+    var named = FileNames.version(files, name);
+    if (named.deleteMarker() || named.latest()) {
+      return () -> restored(files.restore(named.path()));
+    }
+    var precondition = mayReplace(named.path());
+    return () -> restored(files.copy(named.id(), named.path(), null, precondition));
+  }
+
+  private static Outcome restored(FileVersion file) {
+    return new Outcome("restored " + FileDescriptions.of(file), file);
+  }
+
+  Agreed abort(long id) throws IOException {
+    var upload = files.upload(id).orElseThrow(() -> Upload.notFound(id));
+    return () -> {
+      files.abortUpload(id);
+      return new Outcome("aborted the upload of " + upload.path(), upload);
+    };
+  }
+
+  Agreed rule(RuleRequest options) throws IOException {
+    var prefix = options.prefix();
+    var rules = files.rules();
+    var old = FolderRule.of(prefix, rules);
+    if (!options.anyPrefix()
+        && !prefix.equals(FileNames.asFolder(options.folder()))
+        && !prefix.equals(old.prefix())) {
+      throw new ClusterException(
+          ClusterException.Code.INVALID,
+          "a folder ends with a slash; write %s, or say --prefix for all paths that begin with %s"
+              .formatted(Words.quoted(prefix + "/"), Words.quoted(prefix)));
+    }
+    var rule =
+        options.remove()
+            ? FolderRule.inherited(prefix, rules)
+            : options.edit().applyTo(prefix, old);
+    if (rule.keepsLessThan(old)) {
+      cluster
+          .context()
+          .confirm("old versions and deleted files in /" + prefix + " will be lost sooner");
+    }
+    return () -> {
+      if (options.remove()) {
+        files.removeRule(prefix);
+      } else {
+        files.setRule(rule);
+      }
+      return new Outcome("/" + prefix + ": " + FileDescriptions.of(rule), rule);
+    };
+  }
+}

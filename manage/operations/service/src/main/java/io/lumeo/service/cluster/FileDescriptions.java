@@ -1,0 +1,41 @@
+package io.lumeo.service.cluster;
+
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.storage.Units;
+import io.lumeo.storage.Words;
+import java.time.Duration;
+
+/// Describes files and rules in confirmations and results.
+public final class FileDescriptions {
+  private FileDescriptions() {}
+
+  public static String of(FileVersion file) {
+    return "%s (id %d, %s)".formatted(file.path(), file.id(), Words.flooredBytes(file.sizeBytes()));
+  }
+
+  public static String of(FolderRule rule) {
+    return "versions are kept %s, deleted files %s; %s"
+        .formatted(time(rule.keepVersions()), time(rule.keepDeleted()), of(rule.redundancy()));
+  }
+
+  public static String of(Redundancy redundancy) {
+    var text = count(redundancy.replicas(), "replica");
+    var coding = redundancy.coding();
+    if (coding == null) {
+      return text;
+    }
+    return "%s, then %d+%d".formatted(text, coding.data(), coding.parity())
+        + (coding.after().isZero() ? "" : " after " + time(coding.after()))
+        + (coding.minFileBytes() == 0 ? "" : " from " + Words.flooredBytes(coding.minFileBytes()));
+  }
+
+  public static String time(Duration keep) {
+    return keep.equals(FolderRule.FOREVER) ? "forever" : Units.text(keep);
+  }
+
+  public static String count(long count, String thing) {
+    return count + " " + thing + (count == 1 ? "" : "s");
+  }
+}

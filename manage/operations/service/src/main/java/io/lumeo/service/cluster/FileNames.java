@@ -1,0 +1,154 @@
+package io.lumeo.service.cluster;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileQuery.Scope;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Function;
+
+/// How people name the files of a cluster: by id, or by a path that may begin with `/`.
+final class FileNames {
+  // Of a file's mode, as in inode(7).
+  private static final int KIND_BITS = 0xF000;
+  private static final int BLOCK_DEVICE = 0x6000;
+
+  private FileNames() {}
+
+  static boolean isId(String name) {
+    return name.matches("\\d{1,18}");
+  }
+
+  static String path(String name) {
+    return name.startsWith("/") ? name.substring(1) : name;
+  }
+
+  /// The folder that a name stands for, if a file of `scope` lies in it. The empty name, which a
+  /// script may give by mistake, stands for none.
+  static Optional<String> folder(FileStore files, String name, Scope scope) throws IOException {
+    if (name.isEmpty() || isId(name)) {
+      return Optional.empty();
+    }
+    var folder = asFolder(name);
+    // A mount keeps an empty folder as a file of the folder's own path.
+    for (var query = new FileQuery(scope, folder, "", folder, 0, 1); query != null; ) {
+      var page = files.list(query);
+      if (!page.files().isEmpty()) {
+        return Optional.of(folder);
+      }
+      query = page.next();
+    }
+    return Optional.empty();
+  }
+
+  /// Ends with a slash, or is empty for all files.
+  static String asFolder(String name) {
+    var path = path(name);
+    return path.isEmpty() || path.endsWith("/") ? path : path + "/";
+  }
+
+  /// Refuses a name that stands for a folder and for no file.
+  ///
+  /// @param remedy is given the folder as a command takes it, and says what to do
+  static void requireNoFolder(
+      FileStore files, String name, Scope scope, Function<String, Remedy> remedy)
+      throws IOException {
+    if (!isId(name) && (name.endsWith("/") || !isFile(files, name, scope))) {
+      var folder = folder(files, name, scope);
+      if (folder.isPresent()) {
+        throw new ClusterException(
+            Code.INVALID,
+            "it is a folder",
+            remedy.apply(folder.get().isEmpty() ? "/" : folder.get()));
+      }
+    }
+  }
+
+  private static boolean isFile(FileStore files, String name, Scope scope) throws IOException {
+    return files
+        .head(path(name))
+        .filter(it -> scope != Scope.CURRENT || !it.deleteMarker())
+        .isPresent();
+  }
+
+  /// A version that has bytes.
+  static FileVersion file(FileStore files, String name) throws IOException {
+    var found = version(files, name);
+    if (found.deleteMarker()) {
+      throw new ClusterException(
+          Code.NOT_FOUND,
+          "it is deleted",
+          RemedyAction.UNDELETE_FILE
+              .of()
+              .withInstruction("'{command}' brings it back from the trash"));
+    }
+    return found;
+  }
+
+  /// A version or delete marker.
+  static FileVersion version(FileStore files, String name) throws IOException {
+    if (isId(name)) {
+      long id = Long.parseLong(name);
+      return files.version(id).orElseThrow(() -> FileVersion.notFound(id));
+    }
+    return files
+        .head(path(name))
+        .orElseThrow(() ->
+            new ClusterException(
+                Code.NOT_FOUND,
+                "there is no such file",
+                RemedyAction.LIST_FILES.of().withInstruction("'{command}' shows what is")));
+  }
+
+  /// The path that an upload gets. As with `cp`, a folder that exists needs no slash.
+  static String target(FileStore files, Path source, String given) throws IOException {
+    var path = path(given);
+    var folder = asFolder(given);
+    boolean intoFolder =
+        path.equals(folder)
+            || (!isFile(files, given, Scope.CURRENT)
+                && (isFile(files, "/" + folder, Scope.CURRENT)
+                    || folder(files, "/" + folder, Scope.CURRENT).isPresent()));
+    return intoFolder ? folder + source.getFileName() : path;
+  }
+
+  /// Where a download goes. Others chose the file's path, so only a plain last name is taken of it,
+  /// and never one that leads on to a device or another file.
+  static Path local(FileVersion file, Path target) throws StorageException {
+    if (Files.isSymbolicLink(target) && Files.isRegularFile(target)) {
+      throw new StorageException.InvalidArgument(
+          target + " is a link, and would be replaced; name the file itself, or - for the output");
+    }
+    if (!Files.isDirectory(target)) {
+      return target;
+    }
+    var name = file.path().substring(file.path().lastIndexOf('/') + 1);
+    if (name.isEmpty() || name.equals(".") || name.equals("..")) {
+      throw new StorageException.InvalidArgument(
+          "file %s has no name that a file here can have; give one".formatted(file.path()));
+    }
+    var local = target.resolve(name);
+    if (Files.exists(local, LinkOption.NOFOLLOW_LINKS)
+        && !Files.isRegularFile(local, LinkOption.NOFOLLOW_LINKS)) {
+      throw new StorageException.InvalidArgument(
+          local + " is there already, and is no plain file; give the download another name");
+    }
+    return local;
+  }
+
+  /// Whether it is a file or a disk, whose content a download destroys.
+  static boolean holdsData(Path local) throws IOException {
+    return Files.isRegularFile(local)
+        || (Files.exists(local)
+            && ((int) Files.getAttribute(local, "unix:mode") & KIND_BITS) == BLOCK_DEVICE);
+  }
+}

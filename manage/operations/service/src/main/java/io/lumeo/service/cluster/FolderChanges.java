@@ -1,0 +1,158 @@
+package io.lumeo.service.cluster;
+
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileQuery.Scope;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.cluster.FileChanges.Agreed;
+import io.lumeo.service.cluster.FileService.Outcome;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/// Deletes or restores all files of a folder, one after another. They are counted first, and what
+/// is uploaded after that is left alone. A change that breaks off can be repeated.
+final class FolderChanges {
+  /// What was done, for programs.
+  ///
+  /// @param files with `--now`, their versions
+  public record Changed(String folder, long files) {}
+
+  /// What a folder holds.
+  private static final class Count {
+    long files;
+    long bytes;
+    long withoutTrash;
+    long lastId;
+  }
+
+  private interface Step {
+    /// @param versions those of one path, the latest first
+    void take(List<FileVersion> versions) throws IOException;
+  }
+
+  private final FileStore files;
+  private final String folder;
+  private final Progress progress;
+  private long done;
+
+  /// @param folder ends with a slash, or is empty for all files
+  FolderChanges(FileStore files, String folder, Progress progress) {
+    this.files = files;
+    this.folder = folder;
+    this.progress = progress;
+  }
+
+  /// Always asks.
+  Agreed delete(ServiceContext context) throws IOException {
+    var count = count(Scope.CURRENT);
+    var fate =
+        count.withoutTrash == 0
+            ? "will be moved to the trash"
+            : "will be deleted, %d for good: their folder has no trash"
+                .formatted(count.withoutTrash);
+    context.confirm(describe(count, "file") + " " + fate);
+    return change(
+        Scope.CURRENT,
+        count,
+        () -> "deleted " + changed("file"),
+        versions -> {
+          var file = versions.getFirst();
+          var _ = files.delete(file.path(), new Precondition.HasEtag(file.etag()));
+        });
+  }
+
+  /// Always asks. The oldest version of a path goes first, so that none becomes the latest.
+  Agreed purge(ServiceContext context) throws IOException {
+    var count = count(Scope.VERSIONS);
+    context.confirm(describe(count, "version") + " will be lost");
+    return change(
+        Scope.VERSIONS,
+        count,
+        () -> "deleted " + changed("version") + " for good",
+        versions -> {
+          for (var version : versions.reversed()) {
+            files.purge(version.id());
+          }
+        });
+  }
+
+  Agreed restore() throws IOException {
+    return change(
+        Scope.TRASH,
+        count(Scope.TRASH),
+        () -> "restored " + changed("file"),
+        versions -> files.restore(versions.getFirst().path()));
+  }
+
+  private String describe(Count count, String thing) {
+    return "%s of /%s (%s)"
+        .formatted(FileDescriptions.count(count.files, thing), folder, Words.bytes(count.bytes));
+  }
+
+  private String changed(String thing) {
+    return FileDescriptions.count(done, thing) + " of /" + folder;
+  }
+
+  private Count count(Scope scope) throws IOException {
+    var rules = files.rules();
+    var count = new Count();
+    forEachPath(
+        scope,
+        versions -> {
+          count.files += withBytes(versions);
+          for (var version : versions) {
+            count.bytes += version.sizeBytes();
+            count.lastId = Math.max(count.lastId, version.id());
+            if (FolderRule.of(version.path(), rules).keepDeleted().isZero()) {
+              count.withoutTrash++;
+            }
+          }
+        });
+    return count;
+  }
+
+  private Agreed change(Scope scope, Count count, Supplier<String> sentence, Step step) {
+    return () -> {
+      forEachPath(
+          scope,
+          versions -> {
+            var counted = versions.stream().filter(it -> it.id() <= count.lastId).toList();
+            if (!counted.isEmpty()) {
+              step.take(counted);
+              done += withBytes(counted);
+              progress.report("/" + folder, done, count.files);
+            }
+          });
+      return new Outcome(sentence.get(), new Changed(folder, done));
+    };
+  }
+
+  private void forEachPath(Scope scope, Step step) throws IOException {
+    var versions = new ArrayList<FileVersion>();
+    for (var query = FileQuery.of(scope, folder, ""); query != null; ) {
+      var page = files.list(query);
+      for (var version : page.files()) {
+        if (!versions.isEmpty() && !versions.getFirst().path().equals(version.path())) {
+          step.take(versions);
+          versions.clear();
+        }
+        versions.add(version);
+      }
+      query = page.next();
+    }
+    if (!versions.isEmpty()) {
+      step.take(versions);
+    }
+  }
+
+  private static long withBytes(List<FileVersion> versions) {
+    return versions.stream().filter(version -> !version.deleteMarker()).count();
+  }
+}

@@ -1,0 +1,100 @@
+package io.lumeo.service.cluster;
+
+import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.FilePage;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.s3.Buckets;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The files of a cluster as S3 buckets and objects. The caller audits the changes.
+public record ObjectService(ChosenCluster cluster) {
+
+  /// A bucket.
+  ///
+  /// @param createdAt null for a top-level directory that was not created as a bucket
+  public record BucketView(String name, @Nullable Instant createdAt, boolean keepsVersions) {}
+
+  public List<BucketView> buckets() throws StorageFailure, IOException {
+    return withFiles(files -> {
+      var buckets = buckets(files);
+      var views = new ArrayList<BucketView>();
+      for (var bucket : buckets.all().entrySet()) {
+        var createdAt = bucket.getValue().equals(Instant.EPOCH) ? null : bucket.getValue();
+        views.add(
+            new BucketView(bucket.getKey(), createdAt, buckets.keepsVersions(bucket.getKey())));
+      }
+      return views;
+    });
+  }
+
+  public void createBucket(String name) throws StorageFailure, IOException {
+    change(files -> {
+      buckets(files).add(name);
+      return name;
+    });
+  }
+
+  /// The bucket must be empty.
+  public void deleteBucket(String name) throws StorageFailure, IOException {
+    change(files -> {
+      buckets(files).remove(name);
+      return name;
+    });
+  }
+
+  public FilePage list(FileQuery query) throws StorageFailure {
+    return cluster.administration().listFiles(query, false);
+  }
+
+  /// The file whose current version has this ID.
+  public FileVersion file(long id) throws StorageFailure, IOException {
+    return withFiles(files -> current(files, id));
+  }
+
+  public void download(FileVersion file, OutputStream out) throws StorageFailure, IOException {
+    withFiles(files -> {
+      try (var content = files.read(file, 0, file.sizeBytes())) {
+        return content.transferTo(out);
+      }
+    });
+  }
+
+  /// An ID names one version, so a caller with an old listing cannot delete a newer file.
+  public void delete(long id) throws StorageFailure, IOException {
+    change(files -> {
+      var file = current(files, id);
+      return files.delete(file.path(), new Precondition.HasEtag(file.etag()));
+    });
+  }
+
+  private static FileVersion current(FileStore files, long id) throws IOException {
+    return files
+        .version(id)
+        .filter(file -> file.latest() && !file.deleteMarker())
+        .orElseThrow(() -> FileVersion.notFound(id));
+  }
+
+  private void change(ClusterAdministration.FileWork<?> work) throws StorageFailure, IOException {
+    cluster.context().requireNoDryRun("changing a bucket or an object");
+    withFiles(work);
+  }
+
+  private <T> T withFiles(ClusterAdministration.FileWork<T> work)
+      throws StorageFailure, IOException {
+    return cluster.administration().withFiles("access the files", work);
+  }
+
+  private static Buckets buckets(FileStore files) {
+    return new Buckets(files, InstantSource.system());
+  }
+}

@@ -1,0 +1,77 @@
+package io.lumeo.service.cluster;
+
+import io.lumeo.cluster.driver.RollingUpgrade;
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.LocalCommands;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/// The program that restarts a node for `lumeo cluster upgrade`.
+///
+/// @param words in which `{node}`, `{role}` and `{address}` stand for those of the node
+public record RestartCommand(List<String> words, Duration deadline)
+    implements RollingUpgrade.Restart {
+  /// For the units of the Debian package.
+  public static final String DEFAULT = "ssh {address} sudo systemctl restart lumeofs-{role}";
+
+  /// A node chooses its own address, and ssh hands words to a shell.
+  private static final Pattern HARMLESS = Pattern.compile("[A-Za-z0-9:][A-Za-z0-9._:-]*");
+
+  private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_][A-Za-z0-9_]*");
+
+  /// The words for one node.
+  ///
+  /// @throws StorageFailure.Refused if its name or address could be taken for an option or a
+  ///   command
+  List<String> wordsFor(RollingUpgrade.Step step) throws StorageFailure {
+    var node = harmless(step.node());
+    var address = harmless(step.address().replaceFirst("^\\[?(.*?)]?:\\d+$", "$1"));
+    return words.stream()
+        .map(word ->
+            word.replace("{node}", node)
+                .replace("{role}", Records.word(step.role()))
+                .replace("{address}", address))
+        .toList();
+  }
+
+  @Override
+  public void of(RollingUpgrade.Step step) throws StorageFailure {
+    var asked = Command.of(wordsFor(step));
+    // In a session of its own, so that Ctrl-C cannot end it between a node's stop and its start.
+    var line = new ArrayList<>(List.of("setsid", "--wait"));
+    line.addAll(asked.arguments());
+    var command = Command.of(line).within(deadline);
+    for (var variable : System.getenv().entrySet()) {
+      if (VARIABLE.matcher(variable.getKey()).matches()) {
+        command = command.with(variable.getKey(), variable.getValue());
+      }
+    }
+    try {
+      var result = LocalCommands.direct().run(command);
+      if (!result.succeeded()) {
+        throw new StorageFailure.CommandFailed(
+            "%s has failed: %s".formatted(asked, result.complaint()));
+      }
+    } catch (CommandFailure e) {
+      throw new StorageFailure.CommandFailed(String.valueOf(e.getMessage()), e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new StorageFailure.Cancelled("it was cancelled");
+    }
+  }
+
+  private static String harmless(String word) throws StorageFailure {
+    if (!HARMLESS.matcher(word).matches()) {
+      throw new StorageFailure.Refused(
+          "'%s' is not safe in a command; give the node another name or address"
+              .formatted(Words.printable(word)));
+    }
+    return word;
+  }
+}

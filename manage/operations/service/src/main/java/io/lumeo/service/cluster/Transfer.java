@@ -1,0 +1,216 @@
+package io.lumeo.service.cluster;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.files.Etags;
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.service.ProgressScope;
+import io.lumeo.service.StopSignal;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/// Carries one file between this machine and a cluster. Until it is closed, Ctrl-C interrupts the
+/// thread that made it, so that there is time to tidy up.
+final class Transfer implements AutoCloseable {
+  private static final long LEAST_PART_BYTES = 16 << 20;
+
+  private final FileStore files;
+  private final ProgressScope bar;
+  private final Thread watcher;
+
+  Transfer(FileStore files, ProgressScope bar, StopSignal stop) {
+    this.files = files;
+    this.bar = bar;
+    var worker = Thread.currentThread();
+    stop.arm();
+    watcher =
+        Thread.ofVirtual()
+            .start(() -> {
+              stop.await();
+              if (stop.isAsked()) {
+                worker.interrupt();
+              }
+            });
+  }
+
+  FileVersion upload(Path source, String path, Map<String, String> metadata, Precondition ifSo)
+      throws IOException {
+    try (var local = new Source(source)) {
+      return files.put(path, local.next(Long.MAX_VALUE), local.before.size(), metadata, ifSo);
+    }
+  }
+
+  /// Goes on with the last upload of this path and metadata. A part of it is kept only if its MD5
+  /// is that of the bytes here.
+  FileVersion uploadInParts(
+      Path source, String path, Map<String, String> metadata, Precondition ifSo)
+      throws IOException {
+    try (var local = new Source(source)) {
+      if (!local.before.isRegularFile()) {
+        throw new StorageException.InvalidArgument(
+            source + " cannot be read twice; upload it without --resumable");
+      }
+      long upload = resume(path, metadata);
+      var stored = new HashMap<Integer, Upload.Part>();
+      files.parts(upload).forEach(part -> stored.put(part.number(), part));
+      long sizeBytes = local.before.size();
+      long partBytes =
+          Math.ceilDiv(sizeBytes, LEAST_PART_BYTES * Upload.MAX_PARTS) * LEAST_PART_BYTES;
+      var parts = new ArrayList<Upload.Part>();
+      for (long at = 0; at < sizeBytes; at += partBytes) {
+        var part = stored.get(parts.size() + 1);
+        if (part == null || !part.etag().equals(Etags.of(local.next(partBytes)))) {
+          local.seek(at);
+          part = files.putPart(upload, parts.size() + 1, local.next(partBytes), () -> "");
+        }
+        parts.add(part);
+      }
+      return files.completeUpload(upload, parts, Map.of(), ifSo);
+    }
+  }
+
+  /// A device or pipe is written as it is; a file appears when it is whole and durable, and has no
+  /// permission that the one before it lacked.
+  void download(FileVersion file, Path target) throws IOException {
+    if (Files.exists(target) && !Files.isRegularFile(target)) {
+      try (var out = Files.newOutputStream(target, StandardOpenOption.WRITE)) {
+        copy(file, out);
+      }
+      return;
+    }
+    var partial = target.resolveSibling(".lumeo-" + UUID.randomUUID() + ".part");
+    var mode =
+        Files.exists(target)
+            ? Files.getPosixFilePermissions(target)
+            : PosixFilePermissions.fromString("rw-rw-rw-");
+    var anew = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+    try {
+      try (var out = FileChannel.open(partial, anew, PosixFilePermissions.asFileAttribute(mode))) {
+        copy(file, Channels.newOutputStream(out));
+        out.force(false);
+      }
+      Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
+    } catch (ClosedByInterruptException _) {
+      throw new InterruptedIOException();
+    } finally {
+      Files.deleteIfExists(partial);
+    }
+  }
+
+  @Override
+  public void close() {
+    watcher.interrupt();
+    bar.close();
+  }
+
+  private long resume(String path, Map<String, String> metadata) throws IOException {
+    for (var upload : files.uploads(path, "", 0, Integer.MAX_VALUE).reversed()) {
+      if (upload.path().equals(path) && upload.metadata().equals(metadata)) {
+        return upload.id();
+      }
+    }
+    return files.beginUpload(path, metadata).id();
+  }
+
+  private void copy(FileVersion file, OutputStream out) throws IOException {
+    var buffer = new byte[1 << 20];
+    try (var in = files.read(file, 0, file.sizeBytes())) {
+      long done = 0;
+      for (int count; (count = in.read(buffer)) >= 0; ) {
+        out.write(buffer, 0, count);
+        done += count;
+        bar.report(file.path(), done, file.sizeBytes());
+      }
+    }
+  }
+
+  /// A file here, which must not change while it is read.
+  private final class Source implements Closeable {
+    final BasicFileAttributes before;
+    private final Path path;
+    private final FileChannel channel;
+    private long position;
+
+    Source(Path path) throws IOException {
+      this.path = path;
+      before = Files.readAttributes(path, BasicFileAttributes.class);
+      if (before.isDirectory()) {
+        throw new StorageException.InvalidArgument(
+            path + " is a folder; upload its files, or an archive of it");
+      }
+      channel = FileChannel.open(path);
+    }
+
+    void seek(long to) throws IOException {
+      channel.position(to);
+      position = to;
+    }
+
+    /// At most so many of the bytes that follow.
+    InputStream next(long mostBytes) {
+      long start = position;
+      return new InputStream() {
+        @Override
+        public int read() throws IOException {
+          var one = new byte[1];
+          return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+          long left = mostBytes - (position - start);
+          int count = left == 0 ? -1 : fill(target, offset, (int) Math.min(length, left));
+          if (count < 0) {
+            requireUnchanged();
+          }
+          return count;
+        }
+      };
+    }
+
+    @Override
+    public void close() throws IOException {
+      channel.close();
+    }
+
+    private int fill(byte[] target, int offset, int length) throws IOException {
+      try {
+        int count = channel.read(ByteBuffer.wrap(target, offset, length));
+        position += Math.max(count, 0);
+        bar.report(path.toString(), position, before.size());
+        return count;
+      } catch (ClosedByInterruptException _) {
+        throw new InterruptedIOException();
+      }
+    }
+
+    private void requireUnchanged() throws IOException {
+      if (before.isRegularFile()
+          && (Files.size(path) != before.size()
+              || !Files.getLastModifiedTime(path).equals(before.lastModifiedTime()))) {
+        throw new StorageException.Busy(
+            path + " has changed while it was read; upload it when nobody writes it");
+      }
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package io.lumeo.service.config;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.service.local.ConfiguredHosts;
+import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.local.SystemSelector;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the configuration that covers a system, and the entry of the system in it.
+public record ConfigurationLocator(ProcessEnvironment environment, SystemSelector selector) {
+
+  /// The configuration that has the SYSTEM of an address.
+  public ConfigurationFile fileOf(String system) throws IOException {
+    return ConfigurationFile.chosen(namedFile(system), directory(system), environment);
+  }
+
+  /// Its host there.
+  public HostSettings hostOf(String system, Configuration configuration) throws IOException {
+    if (isHostName(system)) {
+      new ConfiguredHosts(environment)
+          .checkNotOnlyFound(system, configuration.hosts(), fileOf(system).path());
+    }
+    return host(system, pool(system), configuration);
+  }
+
+  /// What that host holds.
+  public NameResolver names(String system) throws StorageFailure, IOException {
+    var file = fileOf(system);
+    if (!file.isUnwritten() && Files.notExists(file.path()) && pool(system).isEmpty()) {
+      throw file.missing(new ConfiguredHosts(environment).firstEntry(system));
+    }
+    var configuration = file.read();
+    var host = hostOf(system, configuration);
+    var setup = new ConfiguredHosts(environment).setup(host, configuration.state(), false);
+    var name = system.isEmpty() ? pool(system).map(Address::systemOf).orElse(host.name()) : system;
+    return new NameResolver(setup.system().outline(), system, name);
+  }
+
+  private Optional<Path> pool(String system) throws IOException {
+    return ConfigurationFile.chosenPool(namedFile(system), directory(system), environment);
+  }
+
+  private Optional<Path> directory(String system) {
+    return Address.folderOf(system).or(selector::directory);
+  }
+
+  private static boolean isHostName(String system) {
+    return !system.isEmpty() && Address.folderOf(system).isEmpty();
+  }
+
+  /// As in `SystemLocator`, a host of the usual configuration comes before one of a pool's.
+  private @Nullable Path namedFile(String system) throws IOException {
+    var named = selector.configuration();
+    if (!isHostName(system)) {
+      return named;
+    }
+    var usual =
+        Files.exists(ConfigurationFile.of(named, environment).path())
+            ? ConfigurationFile.ifThere(named, environment)
+            : Optional.<Configuration>empty();
+    var hosts = usual.map(Configuration::hosts).orElse(List.of());
+    return system.equals("local") || hosts.contains(ConfiguredHosts.settings(system, hosts))
+        ? ConfigurationFile.of(named, environment).path()
+        : named;
+  }
+
+  /// The configured host of an address: the one it names, else the pool of the folder, else this
+  /// host, else the only one there is.
+  private static HostSettings host(String system, Optional<Path> pool, Configuration configuration)
+      throws IOException {
+    if (!isHostName(system) && pool.isPresent()) {
+      return PoolConfiguration.requireHost(configuration, pool.get());
+    }
+    var name = isHostName(system) ? system : null;
+    var meant = ConfiguredHosts.settings(name, configuration.hosts());
+    if (configuration.hosts().contains(meant)) {
+      return meant;
+    }
+    var candidates = ConfiguredHosts.called(name, configuration.hosts());
+    if (candidates.size() != 1) {
+      throw new StorageException.InvalidArgument(
+          "the configuration has %d hosts; say which is meant, as in HOST:NAME"
+              .formatted(candidates.size()));
+    }
+    return candidates.getFirst();
+  }
+}

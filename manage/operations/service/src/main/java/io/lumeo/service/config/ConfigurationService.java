@@ -1,0 +1,165 @@
+package io.lumeo.service.config;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.ConfigurationDiff;
+import io.lumeo.configuration.ConfigurationHistory;
+import io.lumeo.configuration.ConfigurationHistory.Version;
+import io.lumeo.configuration.ConfigurationReader;
+import io.lumeo.configuration.Mistake;
+import io.lumeo.configuration.ReadResult;
+import io.lumeo.configuration.SourceText;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Reads, validates, replaces and rolls back the configuration. Differences have secrets masked.
+public record ConfigurationService(ServiceContext context) {
+  /// The main file, with its secrets.
+  ///
+  /// @param version the number of the active version, or of the requested one
+  /// @param mistakes the errors that keep the files from being activated
+  public record ConfigurationView(String text, int version, List<Mistake> mistakes) {}
+
+  public ConfigurationView current() throws StorageFailure, IOException {
+    return view(store().sources(), versions().stream().findFirst().map(Version::number).orElse(0));
+  }
+
+  public ConfigurationView version(int number) throws StorageFailure, IOException {
+    return view(withHistory(history -> sources(history, number)), number);
+  }
+
+  /// All files as one text, with secrets masked.
+  public String show() throws IOException {
+    return ConfigurationDiff.show(store().sources());
+  }
+
+  /// The errors that the configuration would have with this main file.
+  public List<Mistake> check(String text) throws IOException {
+    return mistakes(with(text));
+  }
+
+  /// Replaces the main file and activates the result. A dry run returns version 0.
+  public ConfigurationView replace(String text, String reason) throws IOException {
+    var store = store();
+    synchronized (store.monitor()) {
+      var sources = with(text);
+      if (context.dryRun()) {
+        store.parse(sources);
+        return view(sources, 0);
+      }
+      return view(sources, store.replace(store.sources(), sources, reason).number());
+    }
+  }
+
+  /// The versions that were active, the latest first.
+  public List<Version> versions() throws StorageFailure, IOException {
+    return context.withState(
+        context.configuration(),
+        "configuration",
+        state ->
+            state
+                .map(ConfigurationHistory::view)
+                .map(ConfigurationHistory::versions)
+                .orElse(List.of()));
+  }
+
+  /// A unified diff.
+  ///
+  /// @param from null for the latest version
+  /// @param to null for the files as they are now
+  public String diff(@Nullable Integer from, @Nullable Integer to)
+      throws StorageFailure, IOException {
+    return withHistory(history -> {
+      int first = from == null ? latest(history) : from;
+      return ConfigurationDiff.between(
+          "version " + first,
+          sources(history, first),
+          to == null ? "now" : "version " + to,
+          to == null ? store().sources() : sources(history, to));
+    });
+  }
+
+  /// Activates an earlier version, after confirmation.
+  ///
+  /// @return the active version; empty if a dry run would change it
+  public Optional<Version> rollBack(int number, String reason) throws StorageFailure, IOException {
+    var store = store();
+    return withHistory(history -> {
+      var sources = sources(history, number);
+      store.parse(sources);
+      if (context.dryRun()) {
+        return sources.equals(sources(history, latest(history)))
+            ? Optional.of(history.versions().getFirst())
+            : Optional.empty();
+      }
+      context.confirm("going back to version %d replaces the files".formatted(number));
+      synchronized (store.monitor()) {
+        return Optional.of(store.rollBack(number, history, reason));
+      }
+    });
+  }
+
+  private interface HistoryQuery<T> {
+    T run(ConfigurationHistory history) throws IOException;
+  }
+
+  private <T> T withHistory(HistoryQuery<T> query) throws StorageFailure, IOException {
+    return context.withState(
+        context.configuration(),
+        "configuration",
+        state ->
+            query.run(
+                ConfigurationHistory.view(state.orElseThrow(ConfigurationService::noVersion))));
+  }
+
+  private ConfigurationStore store() throws IOException {
+    return context.configurationStore("");
+  }
+
+  private static ConfigurationView view(List<SourceText> sources, int version) {
+    return new ConfigurationView(sources.getFirst().text(), version, mistakes(sources));
+  }
+
+  private static List<Mistake> mistakes(List<SourceText> sources) {
+    // A request is interrupted at its deadline.
+    return switch (new ConfigurationReader().read(sources, Thread.currentThread()::isInterrupted)) {
+      case ReadResult.Valid _ -> List.of();
+      case ReadResult.Refused(var mistakes) -> mistakes;
+    };
+  }
+
+  /// The files with another main one.
+  private List<SourceText> with(String text) throws IOException {
+    var sources = new ArrayList<>(store().sources());
+    sources.set(0, new SourceText(sources.getFirst().file(), text));
+    return sources;
+  }
+
+  static int latest(ConfigurationHistory history) throws StorageException {
+    return history.versions().stream()
+        .findFirst()
+        .orElseThrow(ConfigurationService::noVersion)
+        .number();
+  }
+
+  static StorageException noVersion() {
+    return new StorageException.NotFound(
+        "there is no version yet",
+        RemedyAction.APPLY_CONFIG.of().withInstruction("'{command}' makes the first"));
+  }
+
+  static List<SourceText> sources(ConfigurationHistory history, int number)
+      throws StorageException {
+    return history
+        .sources(number)
+        .orElseThrow(() ->
+            new StorageException.NotFound(
+                "there is no version %d".formatted(number),
+                RemedyAction.SHOW_CONFIG_HISTORY.of().withInstruction("see '{command}'")));
+  }
+}

@@ -1,0 +1,193 @@
+package io.lumeo.service.config;
+
+import io.lumeo.agent.Signals;
+import io.lumeo.block.StorageException;
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationHistory;
+import io.lumeo.configuration.ConfigurationHistory.Version;
+import io.lumeo.configuration.ConfigurationReader;
+import io.lumeo.configuration.ConfigurationSource;
+import io.lumeo.configuration.PolicyEditor;
+import io.lumeo.configuration.SourceText;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.state.Database;
+import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/// Activates a configuration: through the running agent, or in the history if none runs.
+public record FileConfigurationStore(ProcessEnvironment environment, ConfigurationFile file)
+    implements ConfigurationStore {
+  private static final int RELOAD_POLLS = 600;
+  private static final Duration BETWEEN_POLLS = Duration.ofMillis(100);
+
+  @Override
+  public Optional<Path> path() {
+    return Optional.of(file.path().toAbsolutePath().normalize());
+  }
+
+  @Override
+  public Configuration read() throws IOException {
+    return current().read();
+  }
+
+  @Override
+  public List<SourceText> sources() throws IOException {
+    return current().sources();
+  }
+
+  @Override
+  public Configuration parse(List<SourceText> sources) throws StorageException {
+    return file.parse(sources);
+  }
+
+  @Override
+  public PolicyEditor editor() throws IOException {
+    var sources = sources();
+    return new PolicyEditor(sources, parse(sources));
+  }
+
+  @Override
+  public void checkWritable(List<SourceText> sources) throws StorageFailure, IOException {
+    if (!current().isUnwritten()) {
+      current().folder().checkReplaceable(sources);
+    }
+  }
+
+  /// The first edit of a pool's configuration writes its file.
+  private ConfigurationFile current() {
+    return Files.exists(file.path()) ? new ConfigurationFile(file.path()) : file;
+  }
+
+  /// The version in force, if it has exactly these texts, which must be valid.
+  public Optional<Version> latestIfSame(List<SourceText> sources) throws IOException {
+    return environment
+        .query(file.parse(sources), "configuration", database -> latestIfSame(database, sources))
+        .flatMap(version -> version);
+  }
+
+  private static Optional<Version> latestIfSame(Database database, List<SourceText> sources) {
+    var history = ConfigurationHistory.view(database);
+    return history.versions().stream()
+        .findFirst()
+        .filter(latest -> history.sources(latest.number()).filter(sources::equals).isPresent());
+  }
+
+  /// Puts the files in force as they are.
+  public Version apply(String reason) throws IOException {
+    var sources = file.written().folder().read();
+    var configuration = file.parse(sources);
+    var agent = environment.agentOf(configuration);
+    return agent.isPresent()
+        ? throughAgent(agent.getAsLong(), configuration, sources, reason)
+        : withoutAgent(configuration, source -> source.reload(environment.author(), reason));
+  }
+
+  /// Writes other files, and puts them in force. Nothing is written if they have mistakes.
+  ///
+  /// @param before the files that `sources` were made from
+  /// @throws StorageException.Busy if they have changed since: that change would be lost
+  @Override
+  public Version replace(List<SourceText> before, List<SourceText> sources, String reason)
+      throws IOException {
+    var locks = new ChangeLocks(file.parse(sources).state());
+    try (var _ = locks.take("configuration", file.path().toString())) {
+      if (!file.written().folder().read().equals(before)) {
+        throw new StorageException.Busy(
+            "%s or its conf.d has changed meanwhile, so nothing was written; try again"
+                .formatted(file.path()));
+      }
+      file.written().folder().replace(sources);
+      return apply(reason);
+    } catch (StorageFailure notLocked) {
+      throw new StorageException.Busy(String.valueOf(notLocked.getMessage()));
+    }
+  }
+
+  /// Puts a version of the history in force again.
+  @Override
+  public Version rollBack(int number, ConfigurationHistory history, String reason)
+      throws IOException {
+    var now = file.written().folder().read();
+    var configuration = file.parse(now);
+    var agent = environment.agentOf(configuration);
+    if (agent.isEmpty()) {
+      return withoutAgent(
+          configuration, source -> source.rollBack(number, environment.author(), reason));
+    }
+    if (!ConfigurationService.sources(history, ConfigurationService.latest(history)).equals(now)) {
+      throw new StorageException.Busy(
+          "the files hold what no version does, and would lose it",
+          RemedyAction.APPLY_CONFIG.of().withInstruction("'{command}' first"));
+    }
+    var sources = ConfigurationService.sources(history, number);
+    file.written().folder().replace(sources);
+    return throughAgent(
+        agent.getAsLong(), configuration, sources, "back to %d: %s".formatted(number, reason));
+  }
+
+  private Version withoutAgent(
+      Configuration configuration, Function<ConfigurationSource, ConfigurationSource.Change> change)
+      throws IOException {
+    Files.createDirectories(configuration.state());
+    try (var database = Database.open(environment.statePlace(configuration))) {
+      var history = ConfigurationHistory.open(database, environment.time());
+      var source =
+          new ConfigurationSource(file.written().folder(), new ConfigurationReader(), history);
+      return switch (change.apply(source)) {
+        case ConfigurationSource.Change.Applied(var version, _) -> version;
+        case ConfigurationSource.Change.Refused(var mistakes) -> throw file.refused(mistakes);
+      };
+    }
+  }
+
+  /// Has the agent reload the files, and waits a minute for its history to have them, with their
+  /// author.
+  private Version throughAgent(
+      long pid, Configuration configuration, List<SourceText> sources, String reason)
+      throws IOException {
+    try (var database = Database.openBeside(environment.statePlace(configuration))) {
+      ConfigurationHistory.open(database, environment.time())
+          .announce(sources, environment.author(), reason);
+      askToReload(pid);
+      for (int i = 0; i < RELOAD_POLLS; i++) {
+        var version = latestIfSame(database, sources);
+        if (version.isPresent()) {
+          return version.get();
+        }
+        environment.time().newWakeup().await(BETWEEN_POLLS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    }
+    throw new StorageException.Failed(
+        "the agent, process %d, was told and has not put the files in force; see what it says"
+            .formatted(pid));
+  }
+
+  private void askToReload(long pid) throws IOException, InterruptedException {
+    var kill =
+        Command.of("kill", "-" + Signals.RELOAD, Long.toString(pid)).within(Duration.ofSeconds(10));
+    try {
+      var result = environment.connections().local(false).run(kill);
+      if (!result.succeeded()) {
+        throw new IOException(
+            "the agent, process %d, could not be told: %s".formatted(pid, result.complaint()));
+      }
+    } catch (CommandFailure e) {
+      throw new IOException(
+          "the agent, process %d, could not be told: %s".formatted(pid, e.getMessage()), e);
+    }
+  }
+}

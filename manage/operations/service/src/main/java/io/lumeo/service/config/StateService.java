@@ -1,0 +1,114 @@
+package io.lumeo.service.config;
+
+import io.lumeo.agent.StateArchive;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationHistory.Version;
+import io.lumeo.configuration.ConfigurationReader;
+import io.lumeo.configuration.Mistake;
+import io.lumeo.configuration.ReadResult;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.state.Database;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// Validates and activates the configuration files on this machine, and backs up and restores them
+/// with the state database and the audit log.
+public record StateService(LocalContext context) {
+
+  /// The contents of a valid configuration.
+  public record Checked(
+      String file, int hosts, int policies, int growthRules, int channels, int reports) {
+    static Checked of(Path file, Configuration configuration) {
+      return new Checked(
+          file.toString(),
+          configuration.hosts().size(),
+          configuration.policies().size(),
+          configuration.growth().size(),
+          configuration.channels().size(),
+          configuration.reports().size());
+    }
+
+    public String sentence() {
+      return "%s is right: %d hosts, %d policies, %d growth rules, %d channels, %d reports"
+          .formatted(file, hosts, policies, growthRules, channels, reports);
+    }
+  }
+
+  /// What was written.
+  public record BackedUp(String archive, int files, long sizeBytes) {}
+
+  /// What was brought back.
+  ///
+  /// @param putAside where the files are now that were in the way
+  public record Restored(String configuration, int files, List<String> putAside) {}
+
+  /// Validates the files.
+  ///
+  /// @param errors receives all errors before the first is thrown
+  public Checked check(Consumer<List<Mistake>> errors) throws IOException {
+    var file = context.file();
+    return switch (new ConfigurationReader().read(file.sources())) {
+      case ReadResult.Valid(var configuration) -> Checked.of(file.path(), configuration);
+      case ReadResult.Refused(var mistakes) -> {
+        errors.accept(mistakes);
+        throw file.refused(mistakes);
+      }
+    };
+  }
+
+  /// The main file.
+  public Path path() throws IOException {
+    return context.file().path();
+  }
+
+  /// Activates the files as they are.
+  ///
+  /// @return the active version; empty if a dry run would change it
+  public Optional<Version> apply(String reason) throws IOException {
+    var store = context.configurationStore("");
+    return context.dryRun()
+        ? store.latestIfSame(store.sources())
+        : Optional.of(store.apply(reason));
+  }
+
+  /// Writes a new archive. The agent may keep running.
+  public BackedUp backUp(Path file) throws IOException {
+    if (Files.exists(file)) {
+      throw new StorageException.AlreadyExists(
+          "there is a %s already; choose another name".formatted(file));
+    }
+    var source = context.file();
+    var made =
+        StateArchive.backUp(source.path(), source.read(), context.environment().secrets(), file);
+    return new BackedUp(file.toString(), made.files(), made.bytes());
+  }
+
+  /// Restores an archive, after confirmation. The agent must be stopped.
+  ///
+  /// @param keep whether to keep the current configuration
+  public Restored restore(Path file, boolean keep) throws IOException {
+    context.requireNoDryRun("restoring the state");
+    if (Files.notExists(file)) {
+      throw new StorageException.NotFound("there is no %s; name an archive".formatted(file));
+    }
+    var archived = StateArchive.check(file);
+    var checked = keep ? archived.into(context.configuration()) : archived;
+    var state = context.environment().statePlace(checked.configuration());
+    var writer = Database.writerOf(state);
+    if (writer.isPresent()) {
+      throw new StorageException.Busy(
+          "%s is in use by process %d; stop that first".formatted(state, writer.getAsLong()));
+    }
+    var main = context.file().path();
+    context.confirm("what Lumeo knows now is replaced by %s".formatted(file));
+    var now = context.now();
+    var done = StateArchive.restore(checked, main, context.environment().secrets(), now);
+    var aside = done.putAside().stream().map(Path::toString).toList();
+    return new Restored(main.toString(), done.files(), aside);
+  }
+}

@@ -1,0 +1,151 @@
+package io.lumeo.service.inventory;
+
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.local.LocatedSystem;
+import io.lumeo.storage.Capability;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.RbdAddress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/// A volume's export: its address and the forms that qemu and libvirt take.
+///
+/// @param address a URI, an [RbdAddress], or the path of a block device
+/// @param qemu the value of `-drive`
+/// @param libvirt a `disk` element
+
+public record Export(String address, boolean readOnly, String qemu, String libvirt) {
+  private static final String SOCKET = "socket=";
+
+  /// How long a guest's requests wait for another gateway. Without it they fail at once. The
+  /// console's `driveOf` writes the same `-drive`.
+  private static final int RECONNECT_SECONDS = 600;
+
+  /// @param place the folder of its system, else the options that name it, as words for a shell
+  /// @throws StorageFailure.Unreachable if no client can reach the volume now
+  static Export of(LocatedSystem target, NameResolver names, Volume volume, String place)
+      throws StorageFailure, IOException {
+    var address = volume.attributes().address();
+    if (address == null) {
+      throw unreachable(target, names, volume, place);
+    }
+    boolean failsOver =
+        address.startsWith("nbd")
+            && names
+                .inventory()
+                .pool(volume.pool())
+                .filter(pool -> pool.capabilities().contains(Capability.NODES))
+                .isPresent();
+    return of(address, volume.readOnly(), failsOver);
+  }
+
+  /// @param failsOver whether another server takes the address over when its own fails
+  static Export of(String address, boolean readOnly, boolean failsOver) {
+    var drive =
+        "file=%s,%sformat=raw,if=virtio,"
+            .formatted(
+                address.replace(",", ",,"),
+                failsOver ? "file.reconnect-delay=" + RECONNECT_SECONDS + "," : "");
+    return new Export(
+        address,
+        readOnly,
+        drive + (readOnly ? "readonly=on" : "discard=unmap"),
+        disk(address, readOnly, failsOver));
+  }
+
+  public List<String> lines() {
+    var lines = new ArrayList<>(List.of(address, "", "qemu:", "  -drive " + Words.quoted(qemu)));
+    lines.addAll(List.of("", "libvirt:"));
+    libvirt.lines().forEach(line -> lines.add("  " + line));
+    return lines;
+  }
+
+  private static StorageFailure unreachable(
+      LocatedSystem target, NameResolver names, Volume volume, String place)
+      throws StorageFailure, IOException {
+    var name = names.address(volume).quoted();
+    var why = target.whyServerGivesNoAddress();
+    if (why.isPresent()) {
+      return new StorageFailure.Unreachable("%s has no address: %s".formatted(name, why.get()));
+    }
+    var remedy =
+        names
+            .inventory()
+            .pool(volume.pool())
+            .map(pool -> pool.traits().remedies().actions().get("activate"))
+            .map(action ->
+                "; run: %s %s"
+                    .formatted(
+                        action.of().command(), action == RemedyAction.SERVE_POOL ? place : name))
+            .orElse("");
+    return new StorageFailure.Unreachable("no client can reach %s now%s".formatted(name, remedy));
+  }
+
+  private static String disk(String address, boolean readOnly, boolean failsOver) {
+    boolean isDevice = address.startsWith("/");
+    return """
+    <disk type='%s' device='disk'>
+      <driver name='qemu' type='raw' discard='unmap'/>
+    %s  <target dev='vdb' bus='virtio'/>
+    %s</disk>\
+    """
+        .formatted(
+            isDevice ? "block" : "network",
+            (isDevice
+                    ? "<source dev='%s'/>".formatted(xml(address))
+                    : RbdAddress.parse(address)
+                        .map(Export::source)
+                        .orElseGet(() -> source(URI.create(address), failsOver)))
+                .indent(2),
+            readOnly ? "  <readonly/>\n" : "");
+  }
+
+  /// libvirt reads no keyring: it keeps the key as a secret, here under the name in Ceph's manual.
+  private static String source(RbdAddress address) {
+    var inner = new StringBuilder();
+    var snapshot = address.snapshot();
+    if (snapshot != null) {
+      inner.append("<snapshot name='%s'/>\n".formatted(xml(snapshot)));
+    }
+    var options = address.options();
+    var conf = options.get("conf");
+    if (conf != null) {
+      inner.append("<config file='%s'/>\n".formatted(xml(conf)));
+    }
+    if (options.containsKey("id") || options.containsKey("keyring")) {
+      inner.append(
+          "<auth username='%s'>\n  <secret type='ceph' usage='client.%1$s secret'/>\n</auth>\n"
+              .formatted(xml(options.getOrDefault("id", "admin"))));
+    }
+    return "<source protocol='rbd' name='%s'>\n%s</source>"
+        .formatted(xml(address.image()), inner.toString().indent(2));
+  }
+
+  private static String source(URI uri, boolean failsOver) {
+    var query = Objects.requireNonNullElse(uri.getQuery(), "");
+    var host =
+        query.startsWith(SOCKET)
+            ? "transport='unix' socket='%s'".formatted(xml(query.substring(SOCKET.length())))
+            : "name='%s'%s"
+                .formatted(
+                    xml(uri.getHost().replaceAll("[\\[\\]]", "")),
+                    uri.getPort() < 0 ? "" : " port='%d'".formatted(uri.getPort()));
+    return "<source protocol='%s' name='%s'%s>\n  <host %s/>\n%s</source>"
+        .formatted(
+            uri.getScheme().startsWith("nbd") ? "nbd" : xml(uri.getScheme()),
+            xml(uri.getPath().substring(1)),
+            uri.getScheme().startsWith("nbds") ? " tls='yes'" : "",
+            host,
+            failsOver ? "  <reconnect delay='" + RECONNECT_SECONDS + "'/>\n" : "");
+  }
+
+  private static String xml(String text) {
+    return text.replace("&", "&amp;").replace("<", "&lt;").replace("'", "&apos;");
+  }
+}

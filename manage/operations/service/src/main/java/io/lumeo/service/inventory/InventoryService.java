@@ -1,0 +1,171 @@
+package io.lumeo.service.inventory;
+
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.LocatedSystem;
+import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.pool.PoolService;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.CommandTarget;
+import io.lumeo.storage.IncompleteCopies;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/// Lists and describes pools and hosts. A null address stands for all systems.
+public record InventoryService(LocalContext context) {
+  /// The rows of a list.
+  ///
+  /// @param hasPool false if all systems were listed and none has a pool
+  public record Listing<T>(List<T> rows, boolean hasPool) {}
+
+  /// The complete inventory of a system.
+  ///
+  /// @param usageLevels `warning` or `critical` by UUID, for pools that are nearly full
+  public record Host(
+      Inventory inventory, Map<String, String> usageLevels, CommandTarget commands) {}
+
+  public Listing<PoolRow> pools(@Nullable Address address) throws StorageFailure, IOException {
+    var path = address == null ? "" : address.path();
+    return list(
+        address,
+        (target, names) -> {
+          var pools = path.isEmpty() ? names.inventory().pools() : List.of(names.pool(path));
+          return pools.stream()
+              .map(pool -> PoolRow.of(names, pool, target.usageLevel(pool)))
+              .toList();
+        });
+  }
+
+  /// The properties of a pool as JSON values, including those that only its driver has.
+  public Map<String, @Nullable Object> pool(Address address) throws StorageFailure, IOException {
+    return read(
+        address,
+        (target, names) -> {
+          var pool = PoolService.find(names, address.path(), _ -> true);
+          var all =
+              new LinkedHashMap<String, @Nullable Object>(
+                  Records.fields(PoolRow.of(names, pool, target.usageLevel(pool))));
+          if (pool.usable() == null) {
+            all.remove("usableSizeBytes");
+            all.remove("usableFreeBytes");
+          }
+          target.reader().details(pool.uuid()).forEach(all::putIfAbsent);
+          return all;
+        });
+  }
+
+  public Host host(String system) throws StorageFailure, IOException {
+    var target = context.locator().locate(system);
+    var inventory = target.reader().inventory();
+    var levels = new HashMap<String, String>();
+    for (var pool : inventory.pools()) {
+      var level = target.usageLevel(pool);
+      if (level != null) {
+        levels.put(pool.uuid(), level);
+      }
+    }
+    return new Host(inventory, levels, target.commandTarget(context.selector()));
+  }
+
+  /// The usage on the default system, of one pool or volume or of all.
+  public List<UsageLine> usage(@Nullable String name) throws StorageFailure, IOException {
+    var system = context.locator().locate("").reader();
+    var found = system.inventory();
+    var lines = new ArrayList<UsageLine>();
+    for (var sample : system.usage()) {
+      var line = UsageLine.of(found, sample);
+      if (name == null || name.equals(line.name()) || name.equals(line.uuid())) {
+        lines.add(line);
+      }
+    }
+    if (name != null && lines.isEmpty()) {
+      throw new StorageFailure.NotFound(
+          "nothing is known of the use of %s on %s"
+              .formatted(Words.printable(name), system.name()));
+    }
+    return lines;
+  }
+
+  /// How a client or a virtual machine reaches a volume.
+  ///
+  /// @throws StorageFailure.Unreachable if none can now
+  public Export export(Address address) throws StorageFailure, IOException {
+    return read(
+        address,
+        (target, names) ->
+            Export.of(
+                target,
+                names,
+                IncompleteCopies.check(names.volumeOrSnapshot(address.path())),
+                place(target, context.selector())));
+  }
+
+  /// Where a system is, for a command that may be pasted in another folder.
+  private static String place(LocatedSystem target, SystemSelector options)
+      throws StorageFailure, IOException {
+    var folder = target.folder();
+    if (folder.isPresent()) {
+      return Words.quoted(folder.get().toAbsolutePath().normalize().toString());
+    }
+    return String.join(" ", options.words().stream().map(Words::quoted).toList());
+  }
+
+  /// Reads a system while it is kept open.
+  @FunctionalInterface
+  interface Reading<T> {
+    T of(LocatedSystem target, NameResolver names) throws StorageFailure, IOException;
+  }
+
+  <T> T read(Address address, Reading<T> reading) throws StorageFailure, IOException {
+    return read(context.locator().locate(address.system()), reading);
+  }
+
+  private <T> T read(LocatedSystem target, Reading<T> reading) throws StorageFailure, IOException {
+    return context.read(target, (_, names) -> reading.of(target, names));
+  }
+
+  /// The rows of a list: of the system that is named, else of all. Of all, one that cannot be read
+  /// is a warning, unless the others have no row: an empty list must mean that there is nothing.
+  <T> Listing<T> list(@Nullable Address address, Reading<List<T>> reading)
+      throws StorageFailure, IOException {
+    if (address != null) {
+      return new Listing<>(read(address, reading), true);
+    }
+    var targets = context.locator().all(context::warn);
+    var rows = new ArrayList<T>();
+    var leftOut = new LinkedHashMap<String, Exception>();
+    var hasPool = new AtomicBoolean();
+    Reading<List<T>> noting =
+        (target, names) -> {
+          hasPool.compareAndSet(false, !names.inventory().pools().isEmpty());
+          return reading.of(target, names);
+        };
+    for (var target : targets) {
+      try {
+        rows.addAll(read(target, noting));
+      } catch (StorageFailure | IOException failure) {
+        leftOut.put(target.prefix().isEmpty() ? "the default system" : target.prefix(), failure);
+      }
+    }
+    var first = rows.isEmpty() ? leftOut.pollFirstEntry() : null;
+    leftOut.forEach((name, failure) ->
+        context.warn("%s is left out: %s".formatted(name, failure.getMessage())));
+    if (first != null) {
+      if (first.getValue() instanceof StorageFailure failure) {
+        throw failure;
+      }
+      throw (IOException) first.getValue();
+    }
+    return new Listing<>(rows, hasPool.get());
+  }
+}

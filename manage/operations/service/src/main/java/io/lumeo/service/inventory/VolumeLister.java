@@ -1,0 +1,324 @@
+package io.lumeo.service.inventory;
+
+import io.lumeo.agent.SpaceCounts;
+import io.lumeo.agent.SpaceCounts.Count;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.Activity;
+import io.lumeo.service.inventory.InventoryService.Listing;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.LocatedSystem;
+import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Lists and describes volumes and snapshots, with the space that deleting each would free. For one
+/// request.
+public final class VolumeLister {
+  private final LocalContext context;
+  private Instant now = Instant.MAX;
+  private long snapshotCount;
+
+  public VolumeLister(LocalContext context) {
+    this.context = context;
+  }
+
+  /// A list of volumes.
+  ///
+  /// @param snapshotCount of the addressed objects, whether listed or not, outside the trash
+  /// @param takenAt when the first system was read
+  public record Result(Listing<VolumeRow> volumes, long snapshotCount, Instant takenAt) {}
+
+  /// Lists the volumes that `filter` accepts.
+  ///
+  /// @param address a system, pool or volume; null for all systems
+  /// @param exact whether to count exclusive space now, which can take minutes
+  public Result list(@Nullable Address address, boolean exact, Predicate<Volume> filter)
+      throws StorageFailure, IOException {
+    var volumes = rows(address, exact, filter);
+    return new Result(volumes, snapshotCount, now);
+  }
+
+  /// The properties of one volume as JSON values, with its space counted now.
+  ///
+  /// @param tags selects the tags to include
+  public Map<String, @Nullable Object> show(VolumeRef ref, UnaryOperator<List<String>> tags)
+      throws StorageFailure, IOException {
+    return new InventoryService(context)
+        .read(
+            ref.address(),
+            (target, outline) -> {
+              var names = measured(target, outline, ref.resolve(outline)::equals);
+              return fields(target, names, ref.resolve(names), tags);
+            });
+  }
+
+  /// The volumes that `filter` accepts: of the system, pool or volume of an address, or of all
+  /// systems. The snapshots of a volume count as part of it.
+  private Listing<VolumeRow> rows(
+      @Nullable Address address, boolean exact, Predicate<Volume> filter)
+      throws StorageFailure, IOException {
+    return new InventoryService(context)
+        .list(
+            address,
+            (target, outline) -> {
+              var scope = within(outline, address == null ? "" : address.path());
+              var names = exact ? measured(target, outline, scope.and(filter)) : outline;
+              var volumes = new ArrayList<Volume>();
+              for (var volume : names.inventory().volumes()) {
+                if (scope.test(volume)) {
+                  snapshotCount += volume.isSnapshot() && !NameResolver.isTrashed(volume) ? 1 : 0;
+                  if (filter.test(volume)) {
+                    volumes.add(volume);
+                  }
+                }
+              }
+              warnOfUnwritablePools(names, volumes);
+              return rows(names, volumes, counts(target, names.inventory(), volumes, exact));
+            });
+  }
+
+  private List<VolumeRow> rows(
+      NameResolver names, List<Volume> volumes, Map<String, Count> counts) {
+    now = Collections.min(List.of(now, names.inventory().takenAt()));
+    var trashed = new HashMap<String, Integer>();
+    var snapshots = new HashMap<String, Integer>();
+    for (var volume : names.inventory().volumes()) {
+      if (NameResolver.isTrashed(volume)) {
+        trashed.merge(formerName(names, volume), 1, Integer::sum);
+      }
+      if (volume.isSnapshot()) {
+        snapshots.merge(volume.name(), 1, Integer::sum);
+      }
+    }
+    var rows = new ArrayList<VolumeRow>();
+    for (var volume : volumes) {
+      var address = names.address(volume).toString();
+      // Only the names in the trash tell two of the same former name apart.
+      if (NameResolver.isTrashed(volume)
+          && trashed.getOrDefault(formerName(names, volume), 0) == 1) {
+        address =
+            address.substring(0, address.length() - volume.name().length())
+                + formerName(names, volume);
+      }
+      var origin = names.anyOrigin(volume).orElse(null);
+      var from = origin == null ? null : ownName(origin);
+      if (origin != null && origin.isSnapshot() && snapshots.getOrDefault(origin.name(), 0) > 1) {
+        from = names.address(origin).path();
+      }
+      rows.add(row(volume, address, from, counts.get(volume.uuid())));
+    }
+    return rows;
+  }
+
+  /// The figures of a thin volume do not show that its pool accepts no more data.
+  private void warnOfUnwritablePools(NameResolver names, List<Volume> listed) {
+    for (var pool : names.inventory().pools()) {
+      var problem = whyUnwritable(pool);
+      if (problem != null && listed.stream().anyMatch(one -> one.dataPool().equals(pool.uuid()))) {
+        context.warn(
+            "pool %s %s; '%s' says what to do"
+                .formatted(names.address(pool), problem, RemedyAction.DIAGNOSE.of().command()));
+      }
+    }
+  }
+
+  private static @Nullable String whyUnwritable(Pool pool) {
+    var options = pool.options();
+    if (options != null && Objects.equals(options.readOnly(), true)) {
+      return null; // its owner has chosen that
+    }
+    var full = "is full: writes that need new space wait or fail";
+    return switch (pool.health().state()) {
+      case OUT_OF_SPACE -> full;
+      case READ_ONLY -> "is read-only: " + pool.health().reason();
+      case INVALID, FAILED -> "has failed: " + pool.health().reason();
+      case OK, UNKNOWN, WARNING, DEGRADED -> {
+        if (!pool.isThin() || pool.usableSpace().ratio() < 1) {
+          yield null;
+        }
+        yield pool.usable() == null ? full : "is full: new data cannot get all its replicas";
+      }
+    };
+  }
+
+  /// The whole inventory, if the outline does not say what a wanted thin volume holds.
+  private static NameResolver measured(
+      LocatedSystem target, NameResolver outline, Predicate<Volume> wanted) throws StorageFailure {
+    boolean isUnknown =
+        outline.inventory().volumes().stream()
+            .filter(
+                one -> one.kind() == Volume.Kind.THIN || one.kind() == Volume.Kind.THIN_SNAPSHOT)
+            .filter(wanted)
+            .anyMatch(one -> one.data() == null);
+    return isUnknown ? target.names(target.reader().inventory()) : outline;
+  }
+
+  private Map<String, @Nullable Object> fields(
+      LocatedSystem target, NameResolver names, Volume volume, UnaryOperator<List<String>> tags)
+      throws StorageFailure, IOException {
+    var one = List.of(volume);
+    var counts = counts(target, names.inventory(), one, false);
+    try {
+      counts.putAll(count(target, names.inventory(), one));
+    } catch (StorageFailure failure) {
+      context.warn("what deleting it frees was not counted: " + failure.getMessage());
+    }
+    var row = rows(names, one, counts).getFirst();
+    var fields = new LinkedHashMap<String, @Nullable Object>(Records.fields(row));
+    fields.remove("until");
+    fields.put("tags", tags.apply(row.tags()));
+    var mapped = row.mappedBytes();
+    var exclusive = row.exclusiveBytes();
+    var details = target.reader().details(volume.uuid());
+    Long shared = mapped == null || exclusive == null ? null : Math.max(0, mapped - exclusive);
+    fields.put("sharedBytes", details.getOrDefault("sharedBytes", shared));
+    details.forEach(fields::putIfAbsent);
+    return fields;
+  }
+
+  private static Predicate<Volume> within(NameResolver names, String path) throws StorageFailure {
+    if (path.isEmpty()) {
+      return _ -> true;
+    }
+    var inventory = names.inventory();
+    // A pool and one of its volumes can have the same name; the volume is the likelier meaning.
+    if (names.isPool(path)
+        && inventory.volumes().stream().noneMatch(one -> one.name().equals(path))) {
+      var pool = names.pool(path).uuid();
+      return volume ->
+          volume.pool().equals(pool)
+              || inventory.pool(volume.pool()).map(Pool::parent).filter(pool::equals).isPresent();
+    }
+    var copies = names.isVolumeOrSnapshot(path) ? List.<Volume>of() : names.copiesOf(path);
+    if (!copies.isEmpty()) {
+      var uuids = copies.stream().map(Volume::uuid).collect(Collectors.toSet());
+      return volume -> uuids.contains(volume.uuid());
+    }
+    var uuid =
+        names.volumeOrSnapshot(path, path.contains("@") ? "volume" : "pool or volume").uuid();
+    return volume ->
+        volume.uuid().equals(uuid) || (volume.isSnapshot() && uuid.equals(volume.origin()));
+  }
+
+  private Map<String, Count> counts(
+      LocatedSystem target, Inventory inventory, List<Volume> volumes, boolean exact)
+      throws StorageFailure, IOException {
+    var counts = new HashMap<String, Count>();
+    for (var pool : inventory.pools()) {
+      var all = inventory.volumes().stream().filter(one -> one.pool().equals(pool.uuid())).toList();
+      if (sharesNothing(pool, all)) {
+        all.forEach(one -> counts.put(one.uuid(), new Count(taken(one), inventory.takenAt())));
+        continue;
+      }
+      var known = target.counts(pool.uuid());
+      var wanted = volumes.stream().filter(one -> one.pool().equals(pool.uuid())).toList();
+      if (exact && !wanted.isEmpty()) {
+        known = known.with(count(target, inventory, wanted), inventory, pool.uuid());
+        keep(target, pool, known);
+      }
+      counts.putAll(known.byUuid());
+    }
+    if (!exact) {
+      counts.putAll(SpaceCounts.in(inventory));
+    }
+    return counts;
+  }
+
+  /// Whether each volume frees all that it takes, so that nothing has to be counted.
+  private static boolean sharesNothing(Pool pool, List<Volume> volumes) {
+    if (!pool.isThin()) {
+      return true;
+    }
+    long bytes = 0;
+    for (var volume : volumes) {
+      if (volume.data() == null) {
+        return false;
+      }
+      bytes += taken(volume);
+    }
+    return bytes == pool.data().usedBytes();
+  }
+
+  private static long taken(Volume volume) {
+    var data = volume.data();
+    return switch (volume.kind()) {
+      case THIN, THIN_SNAPSHOT -> data == null ? 0 : data.usedBytes();
+      case CLASSIC_SNAPSHOT -> data == null ? volume.sizeBytes() : data.sizeBytes();
+      case THICK, OTHER -> volume.sizeBytes();
+    };
+  }
+
+  private Map<String, Count> count(LocatedSystem target, Inventory inventory, List<Volume> volumes)
+      throws StorageFailure, IOException {
+    var uuids = volumes.stream().map(Volume::uuid).collect(Collectors.toSet());
+    try (var progress = context.progress(Activity.STEPS)) {
+      return SpaceCounts.at(target.reader().exclusiveBytes(uuids, progress), inventory.takenAt());
+    }
+  }
+
+  private void keep(LocatedSystem target, Pool pool, SpaceCounts counts) {
+    try {
+      target.keep(pool.uuid(), counts);
+    } catch (IOException failure) {
+      context.warn("the counts are not kept for later lists: " + failure.getMessage());
+    }
+  }
+
+  private static VolumeRow row(
+      Volume volume, String address, @Nullable String origin, @Nullable Count count) {
+    var data = volume.data();
+    return new VolumeRow(
+        volume.name(),
+        kind(volume),
+        address,
+        volume.sizeBytes(),
+        data == null ? null : data.usedBytes(),
+        count == null ? null : count.exclusiveBytes(),
+        count == null ? null : count.countedAt(),
+        origin,
+        volume.createdAt(),
+        List.copyOf(volume.tags()),
+        volume.attributes().quotaBytes(),
+        volume.attributes().externalOrigin(),
+        volume.attributes().address(),
+        OwnTags.trashedUntilIn(volume.tags()).orElse(null),
+        volume.uuid());
+  }
+
+  private static String ownName(Volume volume) {
+    return OwnTags.trashedNameIn(volume.tags()).orElse(volume.name());
+  }
+
+  private static String kind(Volume volume) {
+    if (volume.isIncompleteCopy()) {
+      return "incomplete";
+    }
+    if (volume.tags().contains(OwnTags.DIVERGED)) {
+      return "diverged";
+    }
+    return volume.isSnapshot() ? "snapshot" : volume.origin() == null ? "volume" : "clone";
+  }
+
+  private static String formerName(NameResolver names, Volume trashed) {
+    return names.ownerName(trashed).map(owner -> owner + "@").orElse("") + ownName(trashed);
+  }
+}

@@ -1,0 +1,46 @@
+package io.lumeo.service.local;
+
+import io.lumeo.agent.AgentProcess;
+import io.lumeo.agent.Monitoring;
+import io.lumeo.block.StorageException;
+import io.lumeo.commands.LocalCommands;
+import io.lumeo.commands.helper.HelperServer;
+import io.lumeo.service.config.ConfigurationFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.function.Consumer;
+
+/// Runs the agent or the root helper in this process until it is stopped.
+public record DaemonService(LocalContext context) {
+  /// @param started receives the configuration file before the agent starts
+  /// @throws StorageException.Busy if another agent has the state
+  public void runAgent(Monitoring.Factory monitoring, Consumer<Path> started)
+      throws IOException, InterruptedException {
+    var environment = context.environment();
+    var file = ConfigurationFile.of(context.selector().configuration(), environment);
+    var other = environment.agentOf(file.read());
+    if (other.isPresent()) {
+      throw new StorageException.Busy(
+          "an agent looks after this already, process %d; stop that one first"
+              .formatted(other.getAsLong()));
+    }
+    started.accept(file.path());
+    context.requester().stop().arm();
+    AgentProcess.run(file.path(), new ConfiguredHosts(environment).agentParts(monitoring));
+  }
+
+  /// @param users who may connect, besides root
+  /// @param started called when the socket listens
+  public void runHelper(Path socket, List<String> users, Runnable started)
+      throws IOException, InterruptedException {
+    var allowed = new HashSet<>(users);
+    allowed.add("root");
+    try (var _ = HelperServer.start(socket, LocalCommands.direct(), allowed)) {
+      started.run();
+      context.requester().stop().arm();
+      context.requester().stop().await();
+    }
+  }
+}

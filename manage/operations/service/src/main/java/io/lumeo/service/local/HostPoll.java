@@ -1,0 +1,68 @@
+package io.lumeo.service.local;
+
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.TimeSource;
+import io.lumeo.service.HostResults;
+import io.lumeo.service.Requester;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// One poll of a host by a command.
+///
+/// @param failure why it was missed; null if the host answered
+public record HostPoll(PollResult result, @Nullable StorageFailure failure) {
+  /// How many hosts are polled in parallel: a poll mostly waits, but each `ssh` is a local process.
+  private static final int AT_ONCE = 16;
+
+  /// Polls each host once. The results are in the order of the hosts.
+  public static List<HostPoll> all(List<HostSetup> hosts, TimeSource time) {
+    try (var threads = Executors.newFixedThreadPool(AT_ONCE, Thread.ofVirtual().factory())) {
+      var polls =
+          hosts.stream()
+              .map(host -> CompletableFuture.supplyAsync(() -> of(host, time), threads))
+              .toList();
+      return polls.stream().map(CompletableFuture::join).toList();
+    }
+  }
+
+  private static HostPoll of(HostSetup host, TimeSource time) {
+    var began = time.nanos();
+    try {
+      var inventory = host.system().inventory();
+      var cost = Duration.ofNanos(Math.max(0, time.nanos() - began));
+      return new HostPoll(
+          new PollResult.Seen(host, time.instant(), inventory, List.of(), cost), null);
+    } catch (StorageFailure failure) {
+      var reason = String.valueOf(failure.getMessage());
+      return new HostPoll(new PollResult.Missed(host, time.instant(), reason, null), failure);
+    }
+  }
+
+  /// The host's answer. Without one, a warning names the host.
+  ///
+  /// @throws StorageFailure in place of that warning, if it is the only host
+  public Optional<PollResult.Seen> seenOrWarn(String name, boolean isOnly, Requester requester)
+      throws StorageFailure {
+    if (failure == null) {
+      return Optional.of((PollResult.Seen) result);
+    }
+    if (isOnly) {
+      throw failure;
+    }
+    requester.warn("host %s is left out: %s".formatted(name, failure.getMessage()));
+    return Optional.empty();
+  }
+
+  /// The rows that were collected from these polls, with their failures.
+  public static <T> HostResults<T> results(List<T> rows, List<HostPoll> polls) {
+    var failures = polls.stream().flatMap(poll -> Stream.ofNullable(poll.failure)).toList();
+    return new HostResults<>(rows, polls.size() - failures.size(), failures);
+  }
+}

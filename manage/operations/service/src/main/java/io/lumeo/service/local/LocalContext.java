@@ -1,0 +1,226 @@
+package io.lumeo.service.local;
+
+import io.lumeo.agent.Author;
+import io.lumeo.agent.ChangeService;
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.service.HostResults;
+import io.lumeo.service.OpenSystem;
+import io.lumeo.service.Requester;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.config.ConfigurationLocator;
+import io.lumeo.service.config.FileConfigurationStore;
+import io.lumeo.service.config.PoolConfiguration;
+import io.lumeo.state.StateException;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/// The context of a process without an agent of its own, such as a command or a plug-in. It opens
+/// systems, the state database and the audit log when they are needed, also beside a running agent.
+public record LocalContext(
+    ProcessEnvironment environment, SystemSelector selector, Requester requester)
+    implements ServiceContext {
+  public SystemLocator locator() {
+    return new SystemLocator(environment, selector);
+  }
+
+  public ConfigurationLocator configurations() {
+    return new ConfigurationLocator(environment, selector);
+  }
+
+  /// The configuration file of the default system.
+  public ConfigurationFile file() throws IOException {
+    return configurations().fileOf("");
+  }
+
+  @Override
+  public Author author() throws IOException {
+    return environment.byHand();
+  }
+
+  @Override
+  public TimeSource time() {
+    return environment.time();
+  }
+
+  @Override
+  public RandomGenerator random() {
+    return environment.random();
+  }
+
+  @Override
+  public OpenSystem open(String system) throws StorageFailure, IOException {
+    var located = locator().locate(system);
+    var opened = located.open();
+    return new OpenSystem(opened.setup(), opened.configuration(), located::names);
+  }
+
+  @Override
+  public HostSetup open(Configuration configuration, HostSettings host)
+      throws StorageFailure, IOException {
+    return open(configuration, List.of(host)).getFirst();
+  }
+
+  /// Hosts of a configuration as its installation sees them.
+  public List<HostSetup> open(Configuration configuration, List<HostSettings> hosts)
+      throws StorageFailure, IOException {
+    var systems = new ConfiguredHosts(environment);
+    var own = systems.installation(configuration);
+    var setups = new ArrayList<HostSetup>();
+    for (var host : hosts) {
+      setups.add(own.apply(systems.setup(host, configuration.state(), selector.sudo())));
+    }
+    return setups;
+  }
+
+  /// A pool's folder stands for all hosts of its own configuration, and only for itself in a shared
+  /// one.
+  @Override
+  public List<HostSettings> hosts(Configuration configuration) throws IOException {
+    var pool =
+        ConfigurationFile.chosenPool(selector.configuration(), selector.directory(), environment);
+    if (selector.host().isPresent() || pool.isEmpty()) {
+      return ConfiguredHosts.called(selector.host().orElse(null), configuration.hosts());
+    }
+    var own = pool.get().resolve(PoolConfiguration.FILE).toAbsolutePath().normalize();
+    return own.equals(file().path().toAbsolutePath().normalize())
+        ? configuration.hosts()
+        : List.of(PoolConfiguration.requireHost(configuration, pool.get()));
+  }
+
+  @Override
+  public <T> T read(String system, SystemQuery<T> query) throws StorageFailure, IOException {
+    return read(locator().locate(system), query);
+  }
+
+  /// Runs a query while the system is kept open.
+  public <T> T read(LocatedSystem system, SystemQuery<T> query) throws StorageFailure, IOException {
+    try (var _ = system.reader().keepOpen()) {
+      var names = system.names(system.reader().outline());
+      if (names.inventory().isStale()) {
+        warn(names.systemName() + ": " + Inventory.STALE);
+      }
+      return query.run(system.reader(), names);
+    }
+  }
+
+  @Override
+  public NameResolver readConfigured(String system) throws StorageFailure, IOException {
+    return configurations().names(system);
+  }
+
+  @Override
+  public <T> HostResults<T> survey(
+      Configuration configuration, BiFunction<Inventory, Supplier<ForecastSource>, List<T>> rows)
+      throws StorageFailure, IOException {
+    var polls = HostPoll.all(open(configuration, hosts(configuration)), time());
+    var all = new ArrayList<T>();
+    try (var samples = environment.stateOf(configuration, "samples").orElse(null)) {
+      for (var poll : polls) {
+        var seen = poll.seenOrWarn(poll.result().host().name(), polls.size() == 1, requester);
+        if (seen.isPresent()) {
+          Supplier<ForecastSource> forecasts =
+              () ->
+                  samples == null
+                      ? ForecastSource.none()
+                      : new OnDemandMonitoring(configuration, samples, List.of(seen.get()))
+                          .foresight(now());
+          all.addAll(rows.apply(seen.get().inventory(), forecasts));
+        }
+      }
+    }
+    return HostPoll.results(all, polls);
+  }
+
+  @Override
+  public FileConfigurationStore configurationStore(String system) throws IOException {
+    return new FileConfigurationStore(environment, configurations().fileOf(system));
+  }
+
+  @Override
+  public <T> T withState(Configuration configuration, String component, StateQuery<T> query)
+      throws StorageFailure, IOException {
+    try (var database = environment.stateOf(configuration, component).orElse(null)) {
+      return query.run(Optional.ofNullable(database));
+    }
+  }
+
+  @Override
+  public ChangeService changes(Optional<Configuration> configuration) {
+    var changes = new ChangeService(time());
+    return configuration
+        .map(it -> changes.recordedIn(LocalOperations.recorder(environment, it)))
+        .orElse(changes);
+  }
+
+  @Override
+  public LocalOperations workspace(Optional<Configuration> configuration) throws IOException {
+    return LocalOperations.open(environment, configuration, dryRun());
+  }
+
+  @Override
+  public boolean hasAgent(Configuration configuration) throws IOException {
+    return environment.agentOf(configuration).isPresent();
+  }
+
+  /// Does nothing: this context caches no inventory.
+  @Override
+  public void changed(String host) {}
+
+  @Override
+  public String displayName(NameResolver names, Volume volume) {
+    return names.address(volume).toString();
+  }
+
+  @Override
+  public List<String> commandOptions() throws IOException {
+    return selector.words();
+  }
+
+  /// Whether an agent keeps the state up to date, which the caller has just read.
+  public boolean isAgentRunning(Configuration configuration) throws IOException {
+    try {
+      return hasAgent(configuration);
+    } catch (StateException _) {
+      return true; // the state was just read, so this means an agent on another machine has it
+    }
+  }
+
+  /// A system as a host of the configuration whose state and record tell of it.
+  public record Covered(Configuration configuration, String host) {}
+
+  /// @param typed [Address#system], not empty; a colon may follow
+  /// @throws StorageException.NotFound if no configuration has it
+  public Covered covered(String typed) throws StorageFailure, IOException {
+    var system = typed.replaceFirst("(?<=.):$", "");
+    var folder = Address.folderOf(system);
+    if (folder.isPresent()) {
+      var read = ConfigurationFile.chosen(selector.configuration(), folder, environment).read();
+      return new Covered(read, PoolConfiguration.requireHost(read, folder.get()).name());
+    }
+    var found = locator().locate(system).configured();
+    if (!found.isListed()) {
+      throw new StorageException.NotFound(
+          "no configuration has the system %s; name the one that has it with --config"
+              .formatted(Words.printable(system)));
+    }
+    return new Covered(found.configuration().orElseThrow(), found.setup().name());
+  }
+}

@@ -1,0 +1,42 @@
+package io.lumeo.service.local;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.thin.PoolFiles;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/// The files or block devices of a pool outside a directory. Each is null if it was not given.
+public record PoolPaths(@Nullable Path metadata, @Nullable Path data, @Nullable Path catalogue) {
+  public static final PoolPaths NONE = new PoolPaths(null, null, null);
+
+  /// Whether they name a pool at all.
+  public boolean areGiven() {
+    return metadata != null || data != null || catalogue != null;
+  }
+
+  /// The pool they name.
+  ///
+  /// @throws StorageException.InvalidArgument if one is missing
+  public PoolFiles files() throws StorageException {
+    if (metadata == null || data == null) {
+      throw new StorageException.InvalidArgument(
+          "a pool outside a directory is two files; give both --meta and --data");
+    }
+    var files = PoolFiles.of(metadata, data);
+    if (catalogue != null) {
+      return files.withCatalogue(catalogue);
+    }
+    if (files.isCatalogueVolatile()) {
+      throw new StorageException.InvalidArgument(
+          "names cannot be kept beside %s, which is gone after a restart; say where with --catalogue FILE"
+              .formatted(metadata));
+    }
+    return files;
+  }
+
+  /// As the user would write it to name the same pool again.
+  @Override
+  public String toString() {
+    return metadata + " and " + data;
+  }
+}

@@ -1,0 +1,92 @@
+package io.lumeo.service.local;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.service.client.ServedFrom;
+import io.lumeo.thin.PoolFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// A pool, named by its directory or by its files.
+///
+/// @param directory ignored if `paths` are given
+public record PoolRef(Path directory, PoolPaths paths) {
+  public PoolRef(PoolPaths paths) {
+    this(Path.of(""), paths);
+  }
+
+  /// Whether the pool is in a directory, where a server can be found.
+  public boolean isDirectory() {
+    return !paths.areGiven();
+  }
+
+  /// Throws if the directory is a cluster's.
+  public void refuseCluster() throws IOException {
+    if (isDirectory()) {
+      PoolDirectories.refuseCluster(directory());
+    }
+  }
+
+  /// The folder whose record is told of changes: also when its metadata is named as a file.
+  public Optional<Path> home() throws IOException {
+    var metadata = paths.metadata();
+    if (metadata == null) {
+      return Optional.of(directory()).filter(Files::isDirectory);
+    }
+    var file = metadata.toAbsolutePath();
+    return Optional.ofNullable(file.getParent())
+        .filter(
+            folder -> Files.isDirectory(folder) && PoolFiles.in(folder).metadata().equals(file));
+  }
+
+  public PoolFiles files() throws IOException {
+    return isDirectory() ? PoolFiles.in(directory()) : paths.files();
+  }
+
+  /// For what needs only the metadata, which may then be named alone.
+  public PoolFiles filesOrMetadata() throws IOException {
+    return paths.metadata() == null ? files() : PoolFiles.ofMetadata(paths.metadata());
+  }
+
+  /// Work on the files of a pool.
+  @FunctionalInterface
+  public interface Work<T> {
+    T run() throws IOException;
+  }
+
+  /// Does work that needs exclusive use of the pool.
+  ///
+  /// @throws StorageException.Busy if another has the pool; if the pool is named by its files and a
+  ///   server has it, the message names the server's directory
+  public <T> T exclusively(Work<T> work) throws IOException {
+    try {
+      return work.run();
+    } catch (StorageException.Busy busy) {
+      var served = isDirectory() ? Optional.<Path>empty() : servedFrom(busy);
+      throw served.isEmpty()
+          ? busy
+          : new StorageException.Busy(
+              "the pool in %s is served from %s; name it with --dir %s in place of its files"
+                  .formatted(this, served.get(), served.get()));
+    }
+  }
+
+  /// If improving the error fails, the original one stands.
+  private Optional<Path> servedFrom(StorageException.Busy original) throws StorageException.Busy {
+    try {
+      return ServedFrom.find(files());
+    } catch (StorageException.Busy better) {
+      throw better; // a server has it that cannot be reached
+    } catch (IOException e) {
+      original.addSuppressed(e);
+      return Optional.empty();
+    }
+  }
+
+  /// As the user would write it to name the same pool again.
+  @Override
+  public String toString() {
+    return isDirectory() ? String.valueOf(directory) : paths.toString();
+  }
+}

@@ -1,0 +1,363 @@
+package io.lumeo.service.local;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
+import io.lumeo.buckets.BucketUrl;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.config.PoolConfiguration;
+import io.lumeo.service.local.LocatedSystem.Configured;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/// Finds the storage system that the SYSTEM of an address, the options and the environment name. It
+/// opens no state database and asks no system anything.
+///
+/// A SYSTEM with a slash is the folder of a pool or a cluster. Any other is looked up in the
+/// configuration of `--config`, `LUMEO_CONFIG` or `/etc`; then `local` is this host's LVM; then
+/// come the other hosts in the configuration of the default folder; then those that are found on
+/// this host; what is left is an ssh destination.
+public record SystemLocator(ProcessEnvironment environment, SystemSelector options) {
+  private static final String LOCAL = "local";
+
+  /// The system of an address.
+  ///
+  /// @param system [Address#system]; empty for the default system
+  public LocatedSystem locate(String system) throws StorageFailure, IOException {
+    if (system.isEmpty()) {
+      return defaultSystem();
+    }
+    if (BucketUrl.isMeant(system)) {
+      throw new StorageFailure.Unsupported(
+          "a bucket only keeps copies",
+          RemedyAction.LIST_BACKUPS
+              .of(BucketUrl.parse(system))
+              .withInstruction(
+                  "'{command}' shows them, and '%s' brings one into a pool"
+                      .formatted(RemedyAction.COPY_SNAPSHOT.of().command())));
+    }
+    var folder = Address.folderOf(system);
+    return folder.isPresent() ? inFolder(system, folder.get()) : host(system, system);
+  }
+
+  /// Everything the user has, each once, the default system first: the pool of this folder, the
+  /// configured systems, this host's LVM, and the systems found on this host that are not
+  /// configured. If an option chooses a system, only that one.
+  ///
+  /// @param warnings is told, in one line each, of a configuration or system that is left out
+  public List<LocatedSystem> all(Consumer<String> warnings) throws StorageFailure, IOException {
+    if (options.choosesSystem()) {
+      return List.of(defaultSystem());
+    }
+    var found = new LinkedHashMap<Object, LocatedSystem>();
+    var folder = defaultFolder();
+    if (folder.isPresent()) {
+      var own = inFolder("", folder.get());
+      found.put(
+          own.known().isPresent()
+              ? identity(own.configured().setup().settings())
+              : realPath(folder.get()),
+          own);
+    }
+    var untrusted = environment.whyPoolFolderIsUntrusted();
+    untrusted.ifPresent(warnings);
+    var usual = orWarn(this::usualConfiguration, warnings);
+    var hosts = new ArrayList<Host>();
+    if (environment.connections().hasLocalLvm()) {
+      hosts.add(local(usual));
+    }
+    Stream.concat(usual.stream(), orWarn(this::folderConfiguration, warnings).stream())
+        .flatMap(SystemLocator::hostsOf)
+        .forEach(hosts::add);
+    for (var system : environment.connections().foundSystems()) {
+      if (hosts.stream().noneMatch(host -> host.settings().standsFor(system))) {
+        hosts.add(new Host(system, usual));
+      }
+    }
+    var names = new ArrayList<String>();
+    for (var host : hosts) {
+      var name = host.settings().name();
+      var identity = identity(host.settings());
+      // A name that is taken would lead to the other system when it is pasted.
+      if (!found.containsKey(identity) && !names.contains(name)) {
+        names.add(name);
+        try {
+          boolean isDefault = folder.isEmpty() && untrusted.isEmpty() && host.equals(local(usual));
+          found.put(identity, located(isDefault ? "" : name, host));
+        } catch (StorageFailure failure) {
+          warnings.accept("%s is left out: %s".formatted(name, failure.getMessage()));
+        }
+      }
+    }
+    return List.copyOf(found.values());
+  }
+
+  /// Those of [#all] that "here" means: the pool of this folder; else this host's LVM, the systems
+  /// of the kinds that it is set up for, and the only one of a configuration.
+  public List<LocatedSystem> here(List<LocatedSystem> all) throws StorageFailure, IOException {
+    var usual = defaultSystem();
+    if (options.choosesSystem() || defaultFolder().isPresent()) {
+      return List.of(usual);
+    }
+    var found = environment.connections().foundSystems();
+    var here = new ArrayList<LocatedSystem>();
+    for (var system : all) {
+      var settings = system.configured().setup().settings();
+      if (system.prefix().isEmpty()
+          || found.stream().anyMatch(one -> areOfOneKind(one, settings))
+          || hosts(system.known()).equals(List.of(settings))) {
+        here.add(system);
+      }
+    }
+    return here.isEmpty() ? List.of(usual) : here;
+  }
+
+  private static boolean areOfOneKind(HostSettings one, HostSettings other) {
+    return one.location().kind().equals(other.location().kind());
+  }
+
+  /// The prefixes that a name without one may have lacked.
+  private List<String> othersThan(String prefix) {
+    if (!prefix.isEmpty()) {
+      return List.of();
+    }
+    try {
+      return all(_ -> {}).stream().map(LocatedSystem::prefix).filter(it -> !it.isEmpty()).toList();
+    } catch (StorageFailure | IOException _) {
+      return List.of(); // only a hint is lost, and the failure that it was for is told
+    }
+  }
+
+  private LocatedSystem defaultSystem() throws StorageFailure, IOException {
+    var catalogue = options.catalogue();
+    if (Stream.of(options.directory(), options.host(), catalogue)
+            .filter(Optional::isPresent)
+            .count()
+        > 1) {
+      throw new StorageException.InvalidArgument(
+          "--dir, --host and --meta each name a system; give only one of them");
+    }
+    if (options.host().isPresent()) {
+      return host("", options.host().get());
+    }
+    if (catalogue.isPresent()) {
+      return inFiles(catalogue.get());
+    }
+    var folder = defaultFolder();
+    if (folder.isPresent()) {
+      return inFolder("", folder.get());
+    }
+    // Going on to this host would delete its volume where the pool's was meant.
+    var untrusted = environment.whyPoolFolderIsUntrusted();
+    if (untrusted.isPresent()) {
+      throw new StorageException.Denied(untrusted.get());
+    }
+    if (!environment.connections().hasLocalLvm() && usualConfiguration().isEmpty()) {
+      var provided = new ConfiguredHosts(environment).inPlaceOfLvm();
+      if (provided.isPresent()) {
+        return host("", provided.get().name());
+      }
+      throw new StorageException.NotFound(
+          "there is no pool in this folder, and this host has no LVM",
+          RemedyAction.SERVE_POOL
+              .of()
+              .withInstruction("make a pool with '{command}', or name its folder with --dir"));
+    }
+    return host("", LOCAL);
+  }
+
+  private Optional<Path> defaultFolder() throws IOException {
+    return options.directory().isPresent() || environment.whyPoolFolderIsUntrusted().isPresent()
+        ? options.directory()
+        : environment.poolFolder();
+  }
+
+  // --- hosts
+
+  private record Host(HostSettings settings, Optional<Configuration> configuration) {}
+
+  private LocatedSystem host(String prefix, String name) throws StorageFailure, IOException {
+    var usual = usualConfiguration();
+    if (name.equals(LOCAL)) {
+      return located(prefix, local(usual));
+    }
+    var host = called(name, usual);
+    if (host.isEmpty()) {
+      host = called(name, folderConfiguration());
+    }
+    return located(
+        prefix,
+        host.orElseGet(
+            () -> new Host(new ConfiguredHosts(environment).meant(name, hosts(usual)), usual)));
+  }
+
+  private static Host local(Optional<Configuration> usual) {
+    return new Host(ConfiguredHosts.settings(LOCAL, hosts(usual)), usual);
+  }
+
+  private static Optional<Host> called(String name, Optional<Configuration> configuration) {
+    return configuration.stream()
+        .flatMap(SystemLocator::hostsOf)
+        .filter(host -> host.settings().name().equals(name))
+        .findFirst();
+  }
+
+  private static Stream<Host> hostsOf(Configuration configuration) {
+    return configuration.hosts().stream().map(host -> new Host(host, Optional.of(configuration)));
+  }
+
+  private static List<HostSettings> hosts(Optional<Configuration> configuration) {
+    return configuration.map(Configuration::hosts).orElse(List.of());
+  }
+
+  private LocatedSystem located(String prefix, Host host) throws StorageFailure {
+    var systems = new ConfiguredHosts(environment);
+    var state = systems.state(options.state(), host.configuration());
+    var setup = systems.setup(host.settings(), state, options.sudo());
+    return located(prefix, new Configured(setup, host.configuration()), state);
+  }
+
+  private LocatedSystem located(String prefix, Configured system, Path state) {
+    // The name of an ssh host without a configuration is not one that can be typed.
+    var name = prefix.isEmpty() ? options.host().orElse(system.setup().name()) : prefix;
+    return new LocatedSystem(
+        environment,
+        prefix,
+        name,
+        system.setup().system(),
+        state,
+        system.configuration(),
+        () -> system,
+        () -> othersThan(prefix));
+  }
+
+  /// Equal for two names of the same storage.
+  private static Object identity(HostSettings host) throws IOException {
+    var folder = host.location().directory();
+    return folder.isPresent() ? realPath(folder.get()) : host.location().identity();
+  }
+
+  private static Path realPath(Path folder) throws IOException {
+    return Files.exists(folder) ? folder.toRealPath() : folder.toAbsolutePath().normalize();
+  }
+
+  // --- pools
+
+  private LocatedSystem inFolder(String prefix, Path folder) throws StorageFailure, IOException {
+    if (PoolDirectories.holdsCluster(folder)) {
+      var configuration = PoolConfiguration.readOfCluster(folder);
+      return located(
+          prefix, new Host(configuration.hosts().getFirst(), Optional.of(configuration)));
+    }
+    return inFolder(prefix, folder, new ConfiguredHosts(environment));
+  }
+
+  private LocatedSystem inFolder(String prefix, Path folder, ConfiguredHosts systems)
+      throws StorageFailure {
+    var state = folder.resolve(PoolConfiguration.STATE);
+    var reader = systems.setup(ConfiguredHosts.inFolder(LOCAL, folder), state, false).system();
+    var name = prefix.isEmpty() ? Address.systemOf(folder) : prefix;
+    return new LocatedSystem(
+        environment,
+        prefix,
+        name,
+        reader,
+        state,
+        Optional.empty(),
+        () -> configured(folder, systems),
+        () -> othersThan(prefix));
+  }
+
+  private Configured configured(Path folder, ConfiguredHosts systems)
+      throws StorageFailure, IOException {
+    boolean isForeign = isServedByAnotherUser(folder);
+    var configuration =
+        isForeign
+            ? PoolConfiguration.readCallers(folder, options.configuration(), environment)
+            : PoolConfiguration.read(folder, options.configuration(), environment);
+    if (configuration.isPresent()) {
+      var settings = PoolConfiguration.hostOf(configuration.get(), folder).orElseThrow();
+      var state = systems.state(options.state(), configuration);
+      return new Configured(systems.setup(settings, state, options.sudo()), configuration);
+    }
+    var own = options.state() == null ? PoolConfiguration.ownState(folder) : Optional.<Path>empty();
+    // A state folder that serves several pools needs a name for each.
+    var name = own.isPresent() ? LOCAL : sharedName(folder);
+    var state = own.orElseGet(() -> systems.state(options.state(), configuration));
+    var setup = systems.setup(ConfiguredHosts.inFolder(name, folder), state, options.sudo());
+    return new Configured(
+        isForeign ? setup.with(new ServedOnly(setup.system(), folder)) : setup, configuration);
+  }
+
+  /// Such a pool is changed without its owner's configuration, since its server keeps the record.
+  private static boolean isServedByAnotherUser(Path folder) throws IOException {
+    if (!Files.isDirectory(folder)) {
+      return false;
+    }
+    try (var opened = TrustedFolder.open(folder)) {
+      return opened.foreignOwner().isPresent() && RunningServer.find(folder).isPresent();
+    }
+  }
+
+  private static String sharedName(Path place) throws IOException {
+    return "pool-"
+        + UUID.nameUUIDFromBytes(realPath(place).toString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  /// Plans and locks are kept beside the catalogue, unless the files are those of a pool's folder.
+  private LocatedSystem inFiles(Path catalogue) throws StorageFailure, IOException {
+    var access = options.filesAccess();
+    var systems = new ConfiguredHosts(environment, _ -> Optional.of(access));
+    var home = options.folderOfFiles();
+    if (home.isPresent()) {
+      return inFolder("", home.get(), systems);
+    }
+    var folder = catalogue.toAbsolutePath().resolveSibling(".").normalize();
+    var state = options.state() == null ? Path.of(catalogue + ".state") : options.state();
+    var setup = systems.setup(ConfiguredHosts.inFolder(LOCAL, folder), state, options.sudo());
+    return located("", new Configured(setup, Optional.empty()), state);
+  }
+
+  // --- configurations
+
+  private Optional<Configuration> usualConfiguration() throws IOException {
+    return ConfigurationFile.ifThere(options.configuration(), environment);
+  }
+
+  private Optional<Configuration> folderConfiguration() throws IOException {
+    var folder = defaultFolder().filter(Files::isDirectory);
+    if (folder.isPresent() && PoolDirectories.holdsCluster(folder.get())) {
+      return Optional.of(PoolConfiguration.readOfCluster(folder.get()));
+    }
+    return folder.isPresent() && PoolConfiguration.mayNameOthers(folder.get())
+        ? PoolConfiguration.read(folder.get(), null, environment)
+        : Optional.empty();
+  }
+
+  private interface Reading {
+    Optional<Configuration> read() throws IOException;
+  }
+
+  private static Optional<Configuration> orWarn(Reading reading, Consumer<String> warnings) {
+    try {
+      return reading.read();
+    } catch (IOException e) {
+      warnings.accept("the systems of a configuration are left out: " + e.getMessage());
+      return Optional.empty();
+    }
+  }
+}

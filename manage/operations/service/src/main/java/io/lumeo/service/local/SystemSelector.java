@@ -1,0 +1,124 @@
+package io.lumeo.service.local;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.pools.OpenPool;
+import io.lumeo.pools.PoolAccess;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Selects the configuration, and the system of addresses that name none.
+///
+/// @param directory of a pool or cluster
+/// @param configuration the main file; null for the default
+/// @param host a configured name, `local`, or an ssh destination
+/// @param sudo whether to run the host's commands through `sudo`
+/// @param state the directory of plans and locks; null for the default
+public record SystemSelector(
+    Optional<Path> directory,
+    @Nullable Path configuration,
+    Optional<String> host,
+    boolean sudo,
+    @Nullable Path state,
+    PoolPaths paths) {
+  /// Leaves everything to the environment.
+  public static final SystemSelector DEFAULT = of(null, null);
+
+  public static SystemSelector of(@Nullable Path directory, @Nullable Path configuration) {
+    return new SystemSelector(
+        Optional.ofNullable(directory),
+        configuration,
+        Optional.empty(),
+        false,
+        null,
+        PoolPaths.NONE);
+  }
+
+  public SystemSelector withHost(@Nullable String name, boolean throughSudo) {
+    return new SystemSelector(
+        directory, configuration, Optional.ofNullable(name), throughSudo, state, paths);
+  }
+
+  public SystemSelector withFiles(@Nullable Path stateDirectory, PoolPaths pool) {
+    return new SystemSelector(directory, configuration, host, sudo, stateDirectory, pool);
+  }
+
+  /// The catalogue of the pool that `--meta` and `--data` name.
+  public Optional<Path> catalogue() throws StorageException {
+    return paths.areGiven() ? Optional.of(paths.files().catalogue()) : Optional.empty();
+  }
+
+  /// The folder of that pool, if its files are those of a pool's folder.
+  public Optional<Path> folderOfFiles() throws IOException {
+    return new PoolRef(paths).home();
+  }
+
+  /// Opens that pool.
+  public PoolAccess filesAccess() throws StorageException {
+    var where = new PoolRef(paths);
+    var files = paths.files();
+    return new PoolAccess() {
+      @Override
+      public OpenPool connect() throws IOException {
+        return where.exclusively(() -> OpenPool.open(files));
+      }
+
+      @Override
+      public List<String> options() {
+        return List.of(
+            "--meta",
+            files.metadata().toString(),
+            "--data",
+            files.data().toString(),
+            "--catalogue",
+            files.catalogue().toString());
+      }
+    };
+  }
+
+  /// Whether an option names the system.
+  public boolean choosesSystem() {
+    return directory.isPresent() || host.isPresent() || paths.areGiven();
+  }
+
+  /// The options as they were given: by them another command finds the same system.
+  public List<String> words() throws StorageException {
+    var words = new ArrayList<>(hostWords(""));
+    if (directory.isPresent()) {
+      words.addAll(List.of("--dir", directory.get().toString()));
+    }
+    if (paths.areGiven()) {
+      words.addAll(filesAccess().options());
+    }
+    return List.copyOf(words);
+  }
+
+  /// The options by which another command finds the same host.
+  ///
+  /// @param system that was named in place of `--host`, or empty
+  public List<String> hostWords(String system) {
+    return hostWords(system, configuration);
+  }
+
+  /// The same with another configuration, or with none.
+  public List<String> hostWords(String system, @Nullable Path file) {
+    var words = new ArrayList<String>();
+    var name = system.isEmpty() ? host.orElse(null) : system;
+    if (name != null) {
+      words.addAll(List.of("--host", name));
+    }
+    if (sudo) {
+      words.add("--sudo");
+    }
+    if (file != null) {
+      words.addAll(List.of("--config", file.toString()));
+    }
+    if (state != null) {
+      words.addAll(List.of("--state", state.toString()));
+    }
+    return List.copyOf(words);
+  }
+}

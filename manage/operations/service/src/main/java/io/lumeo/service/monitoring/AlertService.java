@@ -1,0 +1,190 @@
+package io.lumeo.service.monitoring;
+
+import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.alerts.Delivery;
+import io.lumeo.alerts.Notice;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.ConfigurationHistory.Version;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Lists the alerts that an agent has stored, edits the silences in the configuration, and tests
+/// channels. No agent needs to run.
+public record AlertService(LocalContext context) {
+
+  /// An alert that fires.
+  public record Line(
+      String alert,
+      String severity,
+      Instant since,
+      String title,
+      String meaning,
+      List<String> next,
+      Map<String, String> labels,
+      String fingerprint) {
+
+    static Line of(Notice notice) {
+      return new Line(
+          notice.alert().rule(),
+          Records.word(notice.severity()),
+          notice.begunAt(),
+          notice.text().title(),
+          notice.text().meaning(),
+          notice.text().next(),
+          notice.alert().labels(),
+          notice.alert().fingerprint());
+    }
+  }
+
+  /// How a test message went.
+  public record Tested(String channel, String result, String reason) {
+    static Tested of(Delivery delivery) {
+      return new Tested(delivery.channel(), Records.word(delivery.result()), delivery.reason());
+    }
+
+    public boolean isDelivered() {
+      return result.equals("delivered");
+    }
+  }
+
+  /// The alerts that a silence covers. Each field is a glob, or null for any.
+  public record Scope(@Nullable String host, @Nullable String object, @Nullable String rule) {
+
+    /// Whether they name anything.
+    boolean isEmpty() {
+      return host == null && object == null && rule == null;
+    }
+
+    /// As lines of a silence in the configuration.
+    List<String> lines() {
+      var lines = new ArrayList<String>();
+      add(lines, "host", host);
+      add(lines, "object", object);
+      add(lines, "rule", rule);
+      return lines;
+    }
+
+    private static void add(List<String> lines, String key, @Nullable String value) {
+      if (value != null) {
+        lines.add(SilenceFile.line(key, value));
+      }
+    }
+  }
+
+  /// A new silence.
+  ///
+  /// @param version of the configuration; null in a dry run
+  public record Silenced(Instant until, @Nullable Version version) {}
+
+  /// Ended silences.
+  ///
+  /// @param version of the configuration; null in a dry run
+  public record Ended(int count, @Nullable Version version) {}
+
+  /// The alerts of one system, or of all, that fire and are not silenced.
+  public List<Line> firing(@Nullable String system) throws StorageFailure, IOException {
+    var only = system == null ? null : context.covered(system);
+    var configuration = only == null ? context.configuration() : only.configuration();
+    var state = context.environment().stateOf(configuration, "alerts");
+    if (state.isEmpty()) {
+      throw new StorageException.NotFound(
+          "no agent has ever looked, so nothing is known to fire",
+          RemedyAction.DIAGNOSE.of().withInstruction("'{command}' looks now"));
+    }
+    try (var database = state.get()) {
+      var firing =
+          new OnDemandMonitoring(configuration, database, List.of())
+              .standing(context.now()).stream()
+                  .filter(one -> only == null || one.alert().system().equals(only.host()))
+                  .toList();
+      var changed = firing.stream().map(one -> one.alert().changedAt()).max(Instant::compareTo);
+      if (changed.isPresent() && !context.isAgentRunning(configuration)) {
+        context.warn(
+            "no agent runs, so these alerts are from its last run and last changed at %s; '%s' looks now"
+                .formatted(
+                    changed.get().truncatedTo(ChronoUnit.SECONDS),
+                    RemedyAction.DIAGNOSE.of().command()));
+      }
+      return firing.stream().map(Line::of).toList();
+    }
+  }
+
+  public Silenced silence(Scope which, Duration length, String reason) throws IOException {
+    if (which.isEmpty()) {
+      throw new StorageException.InvalidArgument(
+          "a silence over everything hides everything; say --on, --object or --rule");
+    }
+    if (reason.isBlank()) {
+      throw new StorageException.InvalidArgument("say why, for whoever wonders: --reason TEXT");
+    }
+    var store = context.configurationStore("");
+    var from = context.now().truncatedTo(ChronoUnit.SECONDS);
+    var until = from.plus(length);
+    var silence = new ArrayList<>(which.lines());
+    silence.add(SilenceFile.line("from", from.toString()));
+    silence.add(SilenceFile.line("until", until.toString()));
+    silence.add(SilenceFile.line("author", context.environment().author()));
+    silence.add(SilenceFile.line("reason", reason));
+    var now = store.sources();
+    var sources = SilenceFile.in(now).with(silence).replacedIn(now);
+    store.parse(sources);
+    return new Silenced(
+        until, context.dryRun() ? null : store.replace(now, sources, "silence: " + reason));
+  }
+
+  /// Ends the silences of exactly this scope.
+  public Ended unsilence(Scope which, String reason) throws IOException {
+    var store = context.configurationStore("");
+    var now = store.sources();
+    var silences = SilenceFile.in(now);
+    var left = silences.without(which.lines());
+    var ended = silences.silences().size() - left.silences().size();
+    if (ended == 0) {
+      throw new StorageException.NotFound(
+          silences.silences().isEmpty()
+              ? "'%s' has silenced nothing; others stand in the configuration"
+                  .formatted(RemedyAction.SILENCE_ALERTS.of().command())
+              : "there is no silence for just that; those there are: " + silences.selections());
+    }
+    var why = reason.isBlank() ? "silence ended" : "silence ended: " + reason;
+    return new Ended(
+        ended, context.dryRun() ? null : store.replace(now, left.replacedIn(now), why));
+  }
+
+  /// Sends a test message to one channel, or to all.
+  public List<Tested> test(@Nullable String channel) throws IOException {
+    var configuration = context.configuration();
+    var chosen =
+        configuration.channels().stream()
+            .filter(any -> channel == null || any.name().equals(channel))
+            .toList();
+    if (chosen.isEmpty()) {
+      throw new StorageException.NotFound(
+          channel == null
+              ? "the configuration has no channels"
+              : "the configuration has no channel '%s'".formatted(channel));
+    }
+    var environment = context.environment();
+    var tested = new ArrayList<Tested>();
+    for (var one : chosen) {
+      tested.add(
+          Tested.of(
+              OnDemandMonitoring.test(
+                  one,
+                  environment.secrets(),
+                  environment.connections().local(false),
+                  environment.time())));
+    }
+    return tested;
+  }
+}

@@ -1,0 +1,83 @@
+package io.lumeo.service.monitoring;
+
+import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.Glob;
+import io.lumeo.configuration.ReportSettings;
+import io.lumeo.configuration.ReportSettings.Content;
+import io.lumeo.configuration.ReportSettings.Format;
+import io.lumeo.configuration.TimetableSettings;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.reports.HtmlReport;
+import io.lumeo.reports.MarkdownReport;
+import io.lumeo.service.local.HostPoll;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Creates a report from a poll of the hosts and from what an agent has stored.
+public record ReportService(LocalContext context) {
+  /// Returns the report as Markdown or HTML.
+  ///
+  /// @param name a configured report, `SYSTEM:` for one system, or null for everything
+  /// @param html whether to use HTML whatever the configuration says
+  public String create(@Nullable String name, Duration period, boolean html)
+      throws StorageFailure, IOException {
+    if (name != null && (name.endsWith(":") || name.contains("/"))) {
+      var covered = context.covered(name);
+      return report(covered.configuration(), allOf(new Glob(covered.host())), period, html);
+    }
+    var read = context.configuration();
+    return report(read, name == null ? allOf(Glob.ANY) : configured(read, name), period, html);
+  }
+
+  private String report(Configuration read, ReportSettings settings, Duration period, boolean html)
+      throws StorageFailure, IOException {
+    var environment = context.environment();
+    var state = environment.stateOf(read, "samples");
+    if (state.isEmpty()) {
+      throw new StorageException.NotFound(
+          "nothing was measured yet, so there is nothing to report",
+          RemedyAction.SHOW_HOST.of().withInstruction("see '{command}'"));
+    }
+    try (var database = state.get()) {
+      var hosts = context.open(read, read.hosts());
+      var polls = HostPoll.all(hosts, environment.time()).stream().map(HostPoll::result).toList();
+      var data =
+          new OnDemandMonitoring(read, database, polls).report(settings, period, context.now());
+      if (!context.isAgentRunning(read)) {
+        context.warn(
+            "no agent runs, so the alerts in this report are from its last run; '%s' looks now"
+                .formatted(RemedyAction.DIAGNOSE.of().command()));
+      }
+      boolean asHtml = html || settings.format() == Format.HTML;
+      return asHtml ? HtmlReport.of(data) : MarkdownReport.of(data);
+    }
+  }
+
+  private static ReportSettings allOf(Glob hosts) {
+    return new ReportSettings(
+        "now",
+        new TimetableSettings("@daily", ZoneOffset.UTC, Duration.ZERO, Optional.empty()),
+        Format.MARKDOWN,
+        EnumSet.allOf(Content.class),
+        List.of(hosts),
+        List.of());
+  }
+
+  private static ReportSettings configured(Configuration read, String name)
+      throws StorageException {
+    return read.reports().stream()
+        .filter(report -> report.name().equals(name))
+        .findFirst()
+        .orElseThrow(() ->
+            new StorageException.NotFound("the configuration has no report '%s'".formatted(name)));
+  }
+}

@@ -1,0 +1,79 @@
+package io.lumeo.service.monitoring;
+
+import io.lumeo.configuration.SourceText;
+import io.lumeo.format.YamlWriter;
+import io.lumeo.problem.RemedyAction;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// The configuration file that holds only the silences added by command.
+///
+/// @param silences each as its lines: `host: 'db*'`, `until: '2026-03-01T14:00:00Z'`
+record SilenceFile(List<List<String>> silences) {
+  static final String NAME = "conf.d/silences.yaml";
+  private static final String HEAD =
+      "# Written by '%s'.\nalerts:\n  silences:\n"
+          .formatted(RemedyAction.SILENCE_ALERTS.of().command());
+  private static final String ENTRY = "    - ";
+  private static final String NEXT_LINE = "\n      ";
+
+  /// What a silence is for, and not how long or why.
+  private static final Pattern SELECTS = Pattern.compile("(host|object|rule): .*");
+
+  /// That of a configuration, which has none at first.
+  static SilenceFile in(List<SourceText> sources) {
+    return new SilenceFile(
+        sources.stream()
+            .filter(source -> source.file().equals(NAME))
+            .flatMap(source -> Stream.of(source.text().split("(?m)^" + ENTRY)).skip(1))
+            .map(entry -> entry.lines().map(String::strip).toList())
+            .toList());
+  }
+
+  /// A line of a silence.
+  static String line(String key, String value) {
+    return key + ": " + YamlWriter.quoted(value);
+  }
+
+  SilenceFile with(List<String> silence) {
+    return new SilenceFile(Stream.concat(silences.stream(), Stream.of(silence)).toList());
+  }
+
+  /// Without those that are for just what these lines say.
+  SilenceFile without(List<String> selection) {
+    return new SilenceFile(
+        silences.stream().filter(silence -> !selects(silence).equals(selection)).toList());
+  }
+
+  private static List<String> selects(List<String> silence) {
+    return silence.stream().filter(line -> SELECTS.matcher(line).matches()).toList();
+  }
+
+  /// What the silences are for, for people.
+  String selections() {
+    return silences.stream()
+        .map(silence -> String.join(", ", selects(silence)))
+        .distinct()
+        .sorted()
+        .collect(Collectors.joining("; "));
+  }
+
+  /// The configuration with this file in place of the one it had.
+  List<SourceText> replacedIn(List<SourceText> sources) {
+    var all = new ArrayList<>(sources);
+    all.removeIf(source -> source.file().equals(NAME));
+    if (!silences.isEmpty()) {
+      all.add(new SourceText(NAME, text()));
+    }
+    return all;
+  }
+
+  private String text() {
+    return silences.stream()
+        .map(silence -> String.join(NEXT_LINE, silence))
+        .collect(Collectors.joining("\n" + ENTRY, HEAD + ENTRY, "\n"));
+  }
+}

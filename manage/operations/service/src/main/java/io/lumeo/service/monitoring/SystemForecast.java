@@ -1,0 +1,68 @@
+package io.lumeo.service.monitoring;
+
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.watch.HostForecast;
+import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.agent.watch.UsageForecast;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.state.Database;
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// The forecast of one storage system, with or without measurements.
+///
+/// @param history empty if no agent has measured anything
+record SystemForecast(
+    NameResolver names,
+    HostForecast outlook,
+    Advisor advisor,
+    Optional<OnDemandMonitoring> history) {
+
+  /// Forecasts from one look.
+  ///
+  /// @param samples the state database of the configuration, if it has samples
+  /// @param options by which a pasted command finds the system
+  static SystemForecast of(
+      NameResolver names,
+      PollResult.Seen look,
+      Optional<Configuration> configuration,
+      Optional<Database> samples,
+      List<String> options,
+      Instant now) {
+    var inventory = look.inventory();
+    var history =
+        samples.map(database ->
+            new OnDemandMonitoring(configuration.orElseThrow(), database, List.of(look)));
+    var growth = configuration.map(Configuration::growth).orElse(List.of());
+    var outlook =
+        history
+            .flatMap(measured -> measured.forecast(look.host().name(), now))
+            .orElseGet(() -> HostForecast.of(inventory, Map.of(), Map.of(), Map.of(), growth, now));
+    var advisor = look.host().advisor(inventory, options).withSpaces(outlook.spaces());
+    return new SystemForecast(names, outlook, advisor, history);
+  }
+
+  Inventory inventory() {
+    return names.inventory();
+  }
+
+  /// The address of a pool or volume.
+  String name(String uuid) {
+    return inventory()
+        .pool(uuid)
+        .map(pool -> names.address(pool).toString())
+        .or(() -> inventory().volume(uuid).map(volume -> names.address(volume).toString()))
+        .orElse(uuid);
+  }
+
+  List<UsageForecast> fillings() {
+    return history
+        .map(measured -> measured.fillings(outlook))
+        .orElseGet(() -> UsageForecast.of(inventory(), outlook, List.of()));
+  }
+}

@@ -1,0 +1,158 @@
+package io.lumeo.service.mount;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.service.client.ServerClient;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.PoolDirectories;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.IncompleteCopies;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Mounts volumes of a served pool, or of a cluster through a gateway. Requires root.
+public record MountService(LocalContext context) {
+  /// How to mount a volume. Snapshots are always mounted read-only.
+  ///
+  /// @param fileSystem created if the volume was never written; or null
+  /// @param suid whether set-user-ID bits and file capabilities take effect
+  /// @param dev whether device files can be opened
+  public record Options(
+      Path mountPoint,
+      @Nullable FileSystemType fileSystem,
+      boolean readOnly,
+      boolean suid,
+      boolean dev) {}
+
+  /// A mounted volume.
+  ///
+  /// @param directory of its pool or gateway
+  /// @param foreignOwner of that directory, if it is neither the caller nor root
+  /// @param mount null in a dry run
+  public record Mounted(
+      String name, Path directory, Optional<String> foreignOwner, @Nullable Mount mount) {}
+
+  /// Mounts a volume. One of another user's pool needs confirmation.
+  public Mounted mount(Address address, Options options) throws StorageFailure, IOException {
+    var directory = directory(address);
+    var request = request(directory, address, options);
+    var mounts = new Mounts(directory, new Tools());
+    mounts.check(request);
+    var owner = mounts.foreignOwner();
+    if (context.dryRun()) {
+      return new Mounted(request.name(), directory, owner, null);
+    }
+    if (owner.isPresent()) {
+      confirmForeign(directory, request.name(), owner.get());
+    }
+    return new Mounted(request.name(), directory, owner, mounts.mount(request));
+  }
+
+  /// Unmounts a volume and detaches its device, also if its server has died.
+  public Mount unmount(Address address) throws StorageFailure, IOException {
+    var directory = directory(address);
+    var name = ownName(directory, address);
+    var mounts = new Mounts(directory, new Tools());
+    return context.dryRun() ? mounts.find(name) : mounts.umount(name);
+  }
+
+  private Path directory(Address address) throws StorageFailure, IOException {
+    if (context.selector().paths().areGiven()) {
+      throw noFolder();
+    }
+    var system = address.system();
+    var named = system.isEmpty() ? context.selector().directory() : Address.folderOf(system);
+    if (named.isPresent()) {
+      return named.get();
+    }
+    return system.isEmpty()
+        ? PoolDirectories.defaultDirectory(context.environment().variables())
+        : context.locator().locate(system).folder().orElseThrow(MountService::noFolder);
+  }
+
+  private Mounts.Request request(Path directory, Address address, Options options)
+      throws StorageFailure, IOException {
+    var gateway = GatewayFolder.at(directory);
+    String name;
+    String exportName;
+    GatewayFolder.Export export;
+    if (gateway.isPresent()) {
+      var volume = lookUp(directory, address);
+      name = volume.map(Volume::storedName).orElse(address.path());
+      exportName = volume.map(MountService::exportName).orElse(name);
+      export = gateway.get().inspect(exportName);
+    } else {
+      var volume = IncompleteCopies.check(find(directory, address));
+      var data = volume.data();
+      name = volume.storedName();
+      exportName = exportName(volume);
+      export =
+          new GatewayFolder.Export(
+              volume.isSnapshot(),
+              data == null || data.usedBytes() > 0 || volume.attributes().externalOrigin() != null);
+    }
+    return new Mounts.Request(
+        name,
+        exportName,
+        options.mountPoint().toAbsolutePath(),
+        options.fileSystem(),
+        options.readOnly() || export.readOnly(),
+        export.written(),
+        options.suid(),
+        options.dev());
+  }
+
+  private Volume find(Path directory, Address address) throws StorageFailure, IOException {
+    return context.read(
+        Address.systemOf(directory), (_, names) -> names.volumeOrSnapshot(address.path()));
+  }
+
+  /// The name that it is recorded under. A plain name is not looked up: a gateway's folder has no
+  /// credentials, and what is mounted must come off when its server has died, too.
+  private String ownName(Path folder, Address address) throws StorageFailure, IOException {
+    return lookUp(folder, address).map(Volume::storedName).orElse(address.path());
+  }
+
+  private static StorageException noFolder() {
+    return new StorageException.Unsupported(
+        "only a folder can be mounted from; name that of a pool, a cluster or a gateway as the SYSTEM of the address, or with --dir");
+  }
+
+  /// The kernel trusts what a file system says, and the owner of a pool can make it say anything.
+  private void confirmForeign(Path directory, String name, String owner) throws IOException {
+    var warning =
+        "the pool in %s belongs to user %s, who controls what the kernel reads from '%s'"
+            .formatted(directory, owner, name);
+    if (!context.requester().prompts()) {
+      context.warn(warning);
+    }
+    context.confirm(warning);
+    var server = ServerClient.find(directory);
+    if (server.isPresent() && GatewayFolder.at(directory).isEmpty()) {
+      server.get().open(name).close(); // refused if its socket leads to somebody else's volumes
+    }
+  }
+
+  /// Empty for a plain name.
+  private Optional<Volume> lookUp(Path folder, Address address) throws StorageFailure, IOException {
+    var path = address.path();
+    if (!path.contains("@") && !path.contains("/")) {
+      return Optional.empty();
+    }
+    var gateway = GatewayFolder.at(folder);
+    if (gateway.isPresent() && !gateway.get().hasCredentials()) {
+      throw new StorageException.InvalidArgument(
+          "'%s' cannot be looked up, as %s has no administrator's credentials of yours; give the own name of the volume or snapshot, without '@' or '/'"
+              .formatted(path, folder));
+    }
+    return Optional.of(find(folder, address));
+  }
+
+  /// A snapshot's name alone may be ambiguous.
+  private static String exportName(Volume volume) {
+    return volume.isSnapshot() ? volume.uuid() : volume.name();
+  }
+}

@@ -1,0 +1,169 @@
+package io.lumeo.service.policy;
+
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.RunContext;
+import io.lumeo.agent.runs.GrowthRun;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.RetentionRun;
+import io.lumeo.agent.runs.TrimRun;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.TrimSettings;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.LocalOperations;
+import io.lumeo.service.local.LocatedSystem.Configured;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/// Runs the agent's periodic work on demand: growth, trims and retention.
+public record MaintenanceService(LocalContext context) {
+  /// Extends everything that a growth rule says should grow.
+  public List<OperationResult> grow() throws IOException, InterruptedException {
+    var configuration = context.configuration();
+    try (var place = context.workspace(Optional.of(configuration))) {
+      var state = place.state(place.openProblems());
+      return new PolicyRunService(context)
+          .forEach(
+              configuration,
+              host -> {
+                var inventory = host.system().inventory();
+                var now = context.now();
+                var forecasts = place.forecasts(host, inventory, now);
+                var growth = new GrowthRun(new RunContext(host, state, forecasts, () -> false));
+                return OperationResult.of(host.name(), growth.run(inventory));
+              });
+    }
+  }
+
+  /// Runs one configured trim, or all.
+  public List<OperationResult> trim(@Nullable String name)
+      throws IOException, InterruptedException {
+    var configuration = context.configuration();
+    var trims = trims(configuration, name);
+    context.requester().stop().arm();
+    try (var place = context.workspace(Optional.of(configuration))) {
+      return new PolicyRunService(context).forEach(configuration, host -> trim(place, host, trims));
+    }
+  }
+
+  /// Moves the snapshots that policies no longer keep to the trash, after confirmation.
+  ///
+  /// @param address its path is one policy, which may have been removed, or empty for all
+  public List<OperationResult> prune(Address address)
+      throws StorageFailure, IOException, InterruptedException {
+    var policy = address.path().isEmpty() ? null : address.path();
+    var located = located(address);
+    var covering =
+        located.isPresent() ? located.get().configuration() : Optional.of(context.configuration());
+    var configuration =
+        covering.orElseGet(() -> Configuration.standard(context.environment().usualState()));
+    var known = configuration.policyIds();
+    if (policy == null && known.isEmpty()) {
+      throw new StorageException.NotFound(
+          "there are no policies",
+          RemedyAction.ADD_POLICY.of().withInstruction("make one with '{command}'"));
+    }
+    context.confirm(
+        policy == null
+            ? "what policies no longer keep goes to the trash"
+            : "what policy %s no longer keeps goes to the trash".formatted(policy));
+    try (var place = context.workspace(covering)) {
+      var found = new AtomicBoolean();
+      PolicyRunService.PerHost work = host -> prune(place, host, configuration, policy, found);
+      var results =
+          located.isPresent()
+              ? work.with(located.get().setup())
+              : new PolicyRunService(context).forEach(configuration, work);
+      if (policy != null && !known.contains(policy) && !found.get()) {
+        throw new StorageException.NotFound(
+            "the configuration has no policy '%s', and nothing was left by one".formatted(policy));
+      }
+      return results;
+    }
+  }
+
+  private static List<TrimSettings> trims(Configuration configuration, @Nullable String name)
+      throws StorageException {
+    var trims =
+        configuration.trim().stream()
+            .filter(settings -> name == null || settings.name().equals(name))
+            .toList();
+    if (trims.isEmpty()) {
+      throw name == null
+          ? new StorageException.NotFound(
+              "the configuration has no trims",
+              RemedyAction.TRIM_VOLUME.of().withInstruction("'{command}' trims one volume"))
+          : new StorageException.NotFound("the configuration has no trim '%s'".formatted(name));
+    }
+    return trims;
+  }
+
+  private List<OperationResult> trim(
+      LocalOperations place, HostSetup host, List<TrimSettings> trims)
+      throws StorageFailure, IOException {
+    var run = place.on(host, ForecastSource.none(), context.requester().stop()::isAsked);
+    var lines = new ArrayList<OperationResult>();
+    for (var settings : trims) {
+      var volumes = TrimRun.volumes(settings, host.name(), host.system().inventory());
+      if (!volumes.isEmpty()) {
+        var gain = TrimRun.run(run, settings, volumes.stream().map(Volume::uuid).toList());
+        lines.addAll(OperationResult.of(host.name(), gain.report()));
+        if (gain.reclaimedBytes().isPresent() && !context.dryRun()) {
+          lines.add(
+              OperationResult.done(
+                  host.name(),
+                  settings.name(),
+                  Words.flooredBytes(gain.reclaimedBytes().getAsLong()) + " given back"));
+        }
+      }
+    }
+    return lines;
+  }
+
+  /// The one system that is meant; empty for all hosts of the configuration.
+  private Optional<Configured> located(Address address) throws StorageFailure, IOException {
+    if (address.system().isEmpty()
+        && context.selector().host().isEmpty()
+        && (context.selector().configuration() != null || Files.exists(context.file().path()))) {
+      return Optional.empty();
+    }
+    return Optional.of(context.locator().locate(address.system()).open());
+  }
+
+  /// @param found set if a removed policy has left any snapshot
+  private static List<OperationResult> prune(
+      LocalOperations place,
+      HostSetup host,
+      Configuration configuration,
+      @Nullable String policy,
+      AtomicBoolean found)
+      throws StorageFailure, IOException {
+    var known = configuration.policyIds();
+    var retention = new RetentionRun(place.on(host));
+    if (policy != null && !known.contains(policy)) {
+      var inventory = host.system().outline();
+      var left = RetentionRun.leftBehind(inventory, known).getOrDefault(policy, List.of());
+      found.compareAndSet(false, !left.isEmpty());
+      return OperationResult.of(host.name(), retention.runLeftBehind(inventory, left));
+    }
+    var lines = new ArrayList<OperationResult>();
+    for (var settings : configuration.policiesOn(host.name())) {
+      if (policy == null ? settings.enabled() : settings.id().equals(policy)) {
+        lines.addAll(OperationResult.of(host.name(), retention.run(ResolvedPolicy.of(settings))));
+      }
+    }
+    return lines;
+  }
+}

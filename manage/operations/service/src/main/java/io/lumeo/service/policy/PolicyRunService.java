@@ -1,0 +1,121 @@
+package io.lumeo.service.policy;
+
+import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.runs.GrowthExplanation;
+import io.lumeo.agent.runs.GrowthItem;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.RetentionExplanation;
+import io.lumeo.agent.runs.RunNow;
+import io.lumeo.agent.runs.RunReport;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.HostResults;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Runs policies on demand, and explains what retention and growth rules would do, on the hosts
+/// that the request selects. An unreachable host does not stop the others.
+public record PolicyRunService(ServiceContext context) {
+  /// A run of a policy.
+  ///
+  /// @param selected the number of volumes that it selects
+  public record Run(int selected, List<OperationResult> results) {}
+
+  /// An object that a growth rule covers, and the current decision.
+  public record Growth(GrowthItem item, GrowthExplanation explanation) {}
+
+  /// Runs the hooks and snapshots of a policy, and then its retention.
+  public Run run(String id) throws StorageFailure, IOException, InterruptedException {
+    var configuration = context.configuration();
+    var policy = ResolvedPolicy.of(configuration.policy(id));
+    var selected = new AtomicInteger();
+    try (var workspace = context.workspace(Optional.of(configuration))) {
+      var results =
+          forEach(
+              configuration,
+              host -> {
+                var inventory = host.system().outline();
+                var ended = RunNow.run(workspace.on(host, inventory), policy, inventory);
+                selected.addAndGet(ended.selected());
+                return Stream.concat(
+                        results(host, "snapshot.create", ended.made()),
+                        results(host, "snapshot.delete", ended.deleted()))
+                    .toList();
+              });
+      return new Run(selected.get(), results);
+    }
+  }
+
+  /// Whether each snapshot is kept and why, by one policy or by all.
+  public HostResults<RetentionExplanation.Line> retention(@Nullable String id)
+      throws StorageFailure, IOException {
+    var configuration = context.configuration();
+    var policies =
+        configuration.policiesAndCopies().stream()
+            .filter(policy -> id == null || policy.id().equals(id))
+            .map(ResolvedPolicy::of)
+            .toList();
+    if (id != null && policies.isEmpty()) {
+      throw new StorageException.NotFound(
+          "there is no policy '%s'".formatted(id),
+          RemedyAction.PREVIEW_PRUNE
+              .of(id)
+              .withInstruction(
+                  "see '%s', or what one of that name has left: '{command}'"
+                      .formatted(RemedyAction.LIST_POLICIES.of().command())));
+    }
+    return context.survey(
+        configuration,
+        (inventory, _) -> {
+          var explained = RetentionExplanation.of(policies, inventory, context.now());
+          explained.warnings().forEach(context::warn);
+          return explained.lines();
+        });
+  }
+
+  public HostResults<Growth> growth() throws StorageFailure, IOException {
+    var configuration = context.configuration();
+    return context.survey(
+        configuration,
+        (seen, forecasts) ->
+            GrowthItem.of(seen.system(), seen, configuration.growth(), forecasts.get()).stream()
+                .map(item ->
+                    new Growth(item, GrowthExplanation.of(seen.system(), item, context.now())))
+                .toList());
+  }
+
+  /// Work on one host.
+  @FunctionalInterface
+  interface PerHost {
+    List<OperationResult> with(HostSetup host)
+        throws StorageFailure, IOException, InterruptedException;
+  }
+
+  List<OperationResult> forEach(Configuration configuration, PerHost work)
+      throws IOException, InterruptedException {
+    var results = new ArrayList<OperationResult>();
+    for (var host : context.hosts(configuration)) {
+      try {
+        results.addAll(work.with(context.open(configuration, host)));
+      } catch (StorageFailure failure) {
+        results.add(OperationResult.of(host.name(), "", new ActionResult.Failed(failure)));
+      }
+      context.changed(host.name());
+    }
+    return results;
+  }
+
+  private static Stream<OperationResult> results(HostSetup host, String verb, RunReport report) {
+    return OperationResult.of(host.name(), report).stream().map(result -> result.withVerb(verb));
+  }
+}

@@ -1,0 +1,333 @@
+package io.lumeo.service.policy;
+
+import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.runs.NextRun;
+import io.lumeo.agent.runs.PolicyStatus;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.RetentionRun;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.PolicyChange;
+import io.lumeo.configuration.PolicyEditor;
+import io.lumeo.configuration.PolicySettings;
+import io.lumeo.configuration.Selector;
+import io.lumeo.configuration.SourceText;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.config.ConfigurationStore;
+import io.lumeo.state.Database;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Describes and edits snapshot policies. An edit is activated at once; its `reason` goes into the
+/// configuration's history, and may be empty.
+public record PolicyService(ServiceContext context) {
+
+  /// A policy at a glance.
+  ///
+  /// @param volumes how many it selects, on all hosts together, when they were last looked at for
+  ///   it; null when none was
+  /// @param next when its next run is due
+  /// @param last when its last run began, on any host; null when none has
+  /// @param copied up to when all that other hosts are to have too is there; null when nothing is
+  public record Summary(
+      String id,
+      String title,
+      boolean enabled,
+      String schedule,
+      String zone,
+      @Nullable Integer volumes,
+      Instant next,
+      @Nullable Instant last,
+      @Nullable String lastResult,
+      @Nullable Instant copied) {}
+
+  /// All of a policy.
+  public record Details(
+      String id,
+      String title,
+      boolean enabled,
+      String schedule,
+      String zone,
+      long jitterSeconds,
+      @Nullable Long catchUpSeconds,
+      List<String> volumes,
+      List<String> except,
+      boolean together,
+      List<String> keeps,
+      String snapshots,
+      @Nullable String minimumFree,
+      List<String> hooks,
+      @Nullable String verification,
+      List<String> copies,
+      Instant next) {}
+
+  /// The result of an edit.
+  ///
+  /// @param action such as `add policy 'photos'`
+  /// @param details of the policy afterwards; null if it is removed
+  /// @param version of the active configuration; 0 in a dry run
+  /// @param hasAgent whether an agent runs the policies; false in a dry run
+  public record Edited(
+      String policy, String action, @Nullable Details details, int version, boolean hasAgent) {}
+
+  /// The files after an edit of one policy.
+  public record Draft(String verb, String policy, List<SourceText> sources) {}
+
+  /// An edit of the current files.
+  @FunctionalInterface
+  public interface Edit {
+    Draft of(PolicyEditor editor) throws StorageFailure, IOException;
+  }
+
+  public List<Summary> list() throws StorageFailure, IOException {
+    var configuration = context.configuration();
+    return context.withState(
+        configuration,
+        "runs",
+        state ->
+            configuration.policies().stream()
+                .map(policy -> line(policy, status(state, configuration, policy)))
+                .toList());
+  }
+
+  public Details details(String id) throws StorageFailure, IOException {
+    return details(find(context.configuration(), id), status(id));
+  }
+
+  /// The last run and the state of the copies.
+  public PolicyStatus status(String id) throws StorageFailure, IOException {
+    var configuration = context.configuration();
+    var policy = configuration.policy(id);
+    return context.withState(configuration, "runs", state -> status(state, configuration, policy));
+  }
+
+  /// The next `count` runs of one policy, or of each enabled one, the soonest first.
+  public List<NextRun> nextRuns(@Nullable String id, int count) throws StorageFailure, IOException {
+    var configuration = context.configuration();
+    var all =
+        id == null
+            ? configuration.policies().stream()
+                .filter(policy -> policy.enabled())
+                .map(ResolvedPolicy::of)
+                .toList()
+            : List.of(find(configuration, id));
+    var now = context.now();
+    var runs = new ArrayList<NextRun>();
+    all.forEach(terms -> runs.addAll(NextRun.of(terms.id(), terms.timetable(), now, count)));
+    runs.sort(Comparator.comparing(NextRun::due).thenComparing(NextRun::policy));
+    return runs;
+  }
+
+  /// Adds a policy.
+  ///
+  /// @param id null to derive it from the first volume
+  /// @param volumes addresses or patterns, all in one configuration
+  public Edited add(
+      @Nullable String id, List<Address> volumes, PolicyChange settings, String reason)
+      throws StorageFailure, IOException {
+    var selection = select(volumes, settings);
+    return edit(
+        selection.store(),
+        reason,
+        editor -> {
+          var former =
+              RetentionRun.formerPolicies(selection.systems(), editor.configuration().policyIds());
+          var name = id == null ? editor.freeId(selection.change(), former) : id;
+          return new Draft("add", name, editor.add(name, selection.change(), former));
+        });
+  }
+
+  /// Changes a policy.
+  ///
+  /// @param volumes empty to keep its volumes
+  /// @param isAdministrator whether the caller may change the volumes of one with hooks or copies
+  public Edited change(
+      String id,
+      List<Address> volumes,
+      PolicyChange settings,
+      boolean isAdministrator,
+      String reason)
+      throws StorageFailure, IOException {
+    var selection = select(volumes, settings);
+    return edit(
+        selection.store(),
+        reason,
+        editor -> {
+          if (!volumes.isEmpty() && !isAdministrator) {
+            requireMayRetarget(editor.configuration().policy(id));
+          }
+          return new Draft("change", id, editor.change(id, selection.change()));
+        });
+  }
+
+  /// Pauses or resumes a policy. Idempotent.
+  public Edited pause(String id, boolean paused, String reason) throws StorageFailure, IOException {
+    return edit(
+        context.configurationStore(""),
+        reason,
+        editor -> {
+          boolean differs = editor.configuration().policy(id).enabled() == paused;
+          var sources = differs ? editor.change(id, PolicyChange.pause(paused)) : editor.sources();
+          return new Draft(paused ? "pause" : "resume", id, sources);
+        });
+  }
+
+  /// Removes a policy, after confirmation. Its snapshots stay.
+  public Edited remove(String id, String reason) throws StorageFailure, IOException {
+    return edit(
+        context.configurationStore(""),
+        reason,
+        editor -> {
+          var sources = editor.remove(id);
+          context.confirm("policy '%s' will be removed; %s".formatted(id, leftBehind(id).text()));
+          return new Draft("remove", id, sources);
+        });
+  }
+
+  /// How to delete the snapshots of a removed policy.
+  public static Remedy leftBehind(String id) {
+    return RemedyAction.PRUNE_SNAPSHOTS
+        .of(id)
+        .withInstruction("the snapshots it has taken stay until '{command}' deletes them");
+  }
+
+  /// Validates an edit and, unless this is a dry run, activates it.
+  public Edited edit(ConfigurationStore store, String reason, Edit edit)
+      throws StorageFailure, IOException {
+    synchronized (store.monitor()) {
+      var editor = store.editor();
+      var draft = edit.of(editor);
+      var id = draft.policy();
+      var after = store.parse(draft.sources());
+      var action = "%s policy '%s'".formatted(draft.verb(), id);
+      var details =
+          after.policyIds().contains(id) ? details(find(after, id), PolicyStatus.NONE) : null;
+      if (context.dryRun()) {
+        return new Edited(id, action, details, 0, false);
+      }
+      var version =
+          store.replace(editor.sources(), draft.sources(), reason.isEmpty() ? action : reason);
+      return new Edited(id, action, details, version.number(), context.hasAgent(after));
+    }
+  }
+
+  private record Selection(
+      ConfigurationStore store, PolicyChange change, List<Inventory> systems) {}
+
+  private Selection select(List<Address> volumes, PolicyChange settings)
+      throws StorageFailure, IOException {
+    var store = context.configurationStore(volumes.isEmpty() ? "" : volumes.getFirst().system());
+    var selectors = new ArrayList<Selector>();
+    var systems = new HashMap<String, NameResolver>();
+    for (var address : volumes) {
+      var names = systems.get(address.system());
+      if (names == null) {
+        if (!context.configurationStore(address.system()).path().equals(store.path())) {
+          throw new StorageException.InvalidArgument(
+              "%s belongs to another configuration than %s; give it a policy of its own"
+                  .formatted(address.quoted(), volumes.getFirst().quoted()));
+        }
+        names = context.readConfigured(address.system());
+        systems.put(address.system(), names);
+      }
+      try {
+        selectors.add(PolicyEditor.selector(names, address.path()));
+      } catch (IllegalArgumentException e) {
+        throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
+      }
+    }
+    var change =
+        new PolicyChange(
+            selectors,
+            settings.schedule(),
+            settings.zone(),
+            settings.title(),
+            settings.keep(),
+            settings.retention(),
+            settings.paused());
+    return new Selection(
+        store, change, systems.values().stream().map(NameResolver::inventory).toList());
+  }
+
+  /// With other volumes, a policy's hooks would run on other hosts and its copies carry other data.
+  private static void requireMayRetarget(PolicySettings policy) throws StorageException {
+    boolean isPlain =
+        policy.before().isEmpty() && policy.after().isEmpty() && policy.copies().isEmpty();
+    if (!isPlain) {
+      throw new StorageException.Denied(
+          "policy '%s' has hooks or copies, so only an administrator can change its volumes"
+              .formatted(policy.id()));
+    }
+  }
+
+  private static PolicyStatus status(
+      Optional<Database> state, Configuration configuration, PolicySettings policy) {
+    return state
+        .map(database -> PolicyStatus.of(RunHistory.view(database), configuration, policy))
+        .orElse(PolicyStatus.NONE);
+  }
+
+  private Details details(ResolvedPolicy terms, PolicyStatus status) {
+    var settings = terms.settings();
+    return new Details(
+        settings.id(),
+        settings.title(),
+        settings.enabled(),
+        settings.timetable().schedule(),
+        settings.timetable().zone().getId(),
+        settings.timetable().jitter().toSeconds(),
+        settings.timetable().catchUp().map(Duration::toSeconds).orElse(null),
+        words(settings.volumes()),
+        words(settings.except()),
+        settings.together(),
+        PolicyWords.keeps(terms),
+        Records.word(settings.snapshot().kind()),
+        settings.minimumFree().map(PolicyWords::minimumFree).orElse(null),
+        PolicyWords.hooks(settings),
+        settings.verification().map(PolicyWords::verification).orElse(null),
+        PolicyWords.copies(settings, status.copies()),
+        nextRun(terms));
+  }
+
+  private Summary line(PolicySettings policy, PolicyStatus status) {
+    var last = status.lastRun();
+    return new Summary(
+        policy.id(),
+        policy.title(),
+        policy.enabled(),
+        policy.timetable().schedule(),
+        policy.timetable().zone().getId(),
+        status.volumes(),
+        nextRun(ResolvedPolicy.of(policy)).truncatedTo(ChronoUnit.SECONDS),
+        last == null ? null : last.at().truncatedTo(ChronoUnit.SECONDS),
+        last == null ? null : last.result() == null ? "under way" : Records.word(last.result()),
+        status.copiedUpTo().map(upTo -> upTo.truncatedTo(ChronoUnit.SECONDS)).orElse(null));
+  }
+
+  private Instant nextRun(ResolvedPolicy terms) {
+    return NextRun.of(terms.id(), terms.timetable(), context.now(), 1).getFirst().due();
+  }
+
+  private static List<String> words(List<Selector> selectors) {
+    return selectors.stream().map(Selector::toString).toList();
+  }
+
+  private static ResolvedPolicy find(Configuration configuration, String id) throws StorageFailure {
+    return ResolvedPolicy.of(configuration.policy(id));
+  }
+}

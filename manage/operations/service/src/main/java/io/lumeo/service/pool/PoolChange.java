@@ -1,0 +1,63 @@
+package io.lumeo.service.pool;
+
+import io.lumeo.storage.Change;
+import io.lumeo.storage.StorageFailure;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// What to change of a pool or volume group: one size, its devices, or any of its
+/// [settings][Change.SetPoolOptions]. Each of these is a plan of its own.
+///
+/// @param dataSizeBytes the new size of a pool's data; it only grows
+/// @param metadataSizeBytes the new size of its metadata; it only grows
+/// @param devices blank block devices for a volume group
+public record PoolChange(
+    @Nullable Long dataSizeBytes,
+    @Nullable Long metadataSizeBytes,
+    List<String> devices,
+    @Nullable Long lowWaterBytes,
+    @Nullable String discards,
+    @Nullable Boolean zeroNewBlocks,
+    @Nullable Boolean readOnly,
+    @Nullable Boolean errorIfNoSpace,
+    @Nullable Long noSpaceTimeoutSeconds,
+    @Nullable Long autoExtendStepBytes,
+    @Nullable Long autoExtendMaximumBytes,
+    @Nullable Long commitPeriodSeconds) {
+  /// The change of the pool with this uuid.
+  Change of(String pool) throws StorageFailure {
+    var changes = new ArrayList<Change>();
+    if (dataSizeBytes != null) {
+      changes.add(new Change.ExtendPoolData(pool, dataSizeBytes));
+    }
+    if (metadataSizeBytes != null) {
+      changes.add(new Change.ExtendPoolMetadata(pool, metadataSizeBytes));
+    }
+    if (!devices.isEmpty()) {
+      changes.add(new Change.AddDevices(pool, devices));
+    }
+    var options = options(pool);
+    var simplest = options.simplest();
+    changes.addAll(simplest.size() > 1 ? List.of(options) : simplest); // a request is one plan
+    if (changes.size() != 1) {
+      throw new StorageFailure.InvalidArgument(
+          "one thing is changed at a time: dataSizeBytes, metadataSizeBytes, devices or settings");
+    }
+    return changes.getFirst();
+  }
+
+  Change.SetPoolOptions options(String pool) {
+    return new Change.SetPoolOptions(
+        pool,
+        lowWaterBytes,
+        discards,
+        zeroNewBlocks,
+        readOnly,
+        errorIfNoSpace,
+        noSpaceTimeoutSeconds,
+        autoExtendStepBytes,
+        autoExtendMaximumBytes,
+        commitPeriodSeconds);
+  }
+}

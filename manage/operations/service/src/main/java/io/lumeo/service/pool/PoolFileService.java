@@ -1,0 +1,235 @@
+package io.lumeo.service.pool;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
+import io.lumeo.pools.OpenPool;
+import io.lumeo.pools.PoolView;
+import io.lumeo.pools.Serving;
+import io.lumeo.pools.StatusView;
+import io.lumeo.service.Activity;
+import io.lumeo.service.client.DirectoryPool;
+import io.lumeo.service.client.RunningServer;
+import io.lumeo.service.client.ServerClient;
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.PoolRef;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.thin.CheckReport;
+import io.lumeo.thin.MetadataTools;
+import io.lumeo.thin.Recovery;
+import io.lumeo.thin.RecoveryReport;
+import io.lumeo.thin.RecoveryReport.Loss;
+import io.lumeo.thin.Volumes;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Creates one of Lumeo's own pools, and checks, dumps and rebuilds its metadata. Except for
+/// [#status], the pool must not be open.
+public record PoolFileService(LocalContext context, PoolRef pool) {
+  /// A new pool.
+  ///
+  /// @param plan what is created, as an imperative
+  /// @param maxMetadataBytes the most metadata that the format can use
+  /// @param pool null in a dry run
+  public record Created(String plan, long maxMetadataBytes, @Nullable PoolView pool) {}
+
+  /// Where rebuilt metadata goes.
+  ///
+  /// @param into a new file or blank device; null to replace the pool's metadata
+  /// @param metadataBytes 0 for the size of the device or of the old metadata
+  /// @param preview receives the report before confirmation is requested
+  public record Rebuild(
+      @Nullable Path into, long metadataBytes, Consumer<RecoveryReport> preview) {}
+
+  /// The result of a repair.
+  ///
+  /// @param recovery null if the check found nothing to repair
+  public record Repaired(CheckReport check, @Nullable RecoveryReport recovery) {}
+
+  /// @throws StorageException.AlreadyExists if a file holds a pool
+  public Created create(PoolSpec spec) throws IOException {
+    pool.refuseCluster();
+    var files = pool.files();
+    var format = spec.format(files);
+    var wanted = new NewPool(files, format);
+    wanted.check();
+    var plan = wanted.describe(pool.toString());
+    if (context.dryRun()) {
+      return new Created(plan, Volumes.maxMetadataBytes(), null);
+    }
+    if (pool.isDirectory()) {
+      TrustedFolder.make(pool.directory()).close();
+    }
+    try (var volumes = Volumes.create(files, format)) {
+      return new Created(
+          plan, Volumes.maxMetadataBytes(), new OpenPool(volumes, Serving.NOBODY).pool());
+    }
+  }
+
+  /// The dm-thin status line, from the pool's server if one runs.
+  public StatusView status() throws StorageFailure, IOException {
+    pool.refuseCluster();
+    var server =
+        pool.isDirectory() ? ServerClient.find(pool.directory()) : Optional.<ServerClient>empty();
+    if (server.isPresent()) {
+      return server.get().status();
+    }
+    try (var open =
+        pool.isDirectory()
+            ? DirectoryPool.files(pool.directory()).connect()
+            : pool.exclusively(() -> OpenPool.open(pool.files()))) {
+      return open.status();
+    }
+  }
+
+  public CheckReport check(boolean clearNeedsCheck) throws IOException {
+    refuseServed("check");
+    var files = pool.filesOrMetadata();
+    return clearNeedsCheck
+        ? audit()
+            .run(
+                pool,
+                "pool.check",
+                () ->
+                    watched("checking", progress -> MetadataTools.clearNeedsCheck(files, progress)))
+        : watched("checking", progress -> MetadataTools.check(files, progress));
+  }
+
+  /// Writes the metadata in the XML format of `thin_dump`.
+  public void dump(OutputStream out, Progress progress) throws IOException {
+    refuseServed("dump");
+    pool.exclusively(() -> {
+      MetadataTools.dump(pool.filesOrMetadata(), out, labelled("dumping", progress));
+      return pool;
+    });
+  }
+
+  /// Rebuilds damaged metadata from what can be read, after confirmation.
+  ///
+  /// @param root the block of the root to use; 0 for the best candidate
+  /// @param dataBlockBytes 0 unless neither the superblock nor the catalog has it
+  public Repaired repair(long root, long dataBlockBytes, Rebuild target) throws IOException {
+    refuseServed("repair");
+    var check = watched("checking", progress -> Volumes.check(pool.files(), progress));
+    if (check.isSound() && target.into() == null) {
+      if (root != 0 || target.metadataBytes() != 0) {
+        throw new StorageException.InvalidArgument(
+            "the metadata is sound, so --root and --meta-size need --into; to redo a repair, if nothing was written since, first move %1$s.damaged to %1$s and %1$s.damaged.catalogue to %2$s"
+                .formatted(pool.files().metadata(), pool.files().catalogue()));
+      }
+      return new Repaired(check, null);
+    }
+    return new Repaired(
+        check,
+        rebuild(
+            target,
+            "repair",
+            "this replaces the metadata with what could be read of it",
+            (recovery, progress) -> recovery.repair(root, dataBlockBytes, progress)));
+  }
+
+  /// Rebuilds the metadata from a dump, after confirmation.
+  public RecoveryReport restore(Path dump, Rebuild target) throws IOException {
+    refuseServed("restore");
+    return rebuild(
+        target,
+        "restore",
+        "this replaces the metadata with the dump: what was mapped since is lost, and blocks that were freed since may hold another volume's data",
+        (recovery, progress) -> recovery.restore(dump, progress));
+  }
+
+  /// Summarizes what a recovery loses.
+  public static String losses(RecoveryReport report) {
+    long volumes = report.losses().stream().map(Loss::thinId).distinct().count();
+    var known = "losses in %d volume%s".formatted(volumes, volumes == 1 ? "" : "s");
+    if (isRootUncertain(report)) {
+      return (volumes == 0 ? "" : known + ", and ") + "flushed writes may be lost in any volume";
+    }
+    return volumes == 0 ? "no known loss" : known;
+  }
+
+  /// Only the superblock or the closing note shows that a root is the last, even if no other was
+  /// found.
+  public static boolean isRootUncertain(RecoveryReport report) {
+    return report.candidates().stream()
+        .limit(1)
+        .anyMatch(taken -> !taken.inSuperblock() && !taken.noted());
+  }
+
+  private interface Build {
+    RecoveryReport with(Recovery recovery, io.lumeo.thin.Progress progress) throws IOException;
+  }
+
+  private RecoveryReport rebuild(Rebuild target, String verb, String warning, Build build)
+      throws IOException {
+    var into = target.into();
+    try (var recovery = new Recovery(pool.files(), into, target.metadataBytes())) {
+      var report = watched("rebuilding", progress -> build.with(recovery, progress));
+      target.preview().accept(report);
+      if (context.dryRun()) {
+        return report;
+      }
+      PoolRef.Work<RecoveryReport> install =
+          () ->
+              watched(
+                  "installing",
+                  progress -> {
+                    recovery.install(progress);
+                    return report;
+                  });
+      if (into == null) {
+        context.confirm("%s (%s)".formatted(warning, losses(report)));
+        return audit().run(pool, "pool." + verb, install);
+      }
+      if (Files.exists(into)) {
+        // Btrfs, RAID members and damaged metadata also begin with zeroes.
+        context.confirm(
+            "this overwrites %s, of which only the first 4 KiB are known to be blank"
+                .formatted(into));
+      }
+      return install.run();
+    }
+  }
+
+  private interface Watched<T> {
+    T with(io.lumeo.thin.Progress progress) throws IOException;
+  }
+
+  private <T> T watched(String label, Watched<T> work) throws IOException {
+    try (var progress = context.progress(Activity.STEPS)) {
+      return pool.exclusively(() -> work.with(labelled(label, progress)));
+    }
+  }
+
+  private static io.lumeo.thin.Progress labelled(String label, Progress progress) {
+    return (done, total) -> {
+      progress.report(label, done, total);
+      return !progress.isCancelled();
+    };
+  }
+
+  private PoolAudit audit() {
+    return new PoolAudit(context.environment(), context::warn);
+  }
+
+  /// Names the pool's server; the lock's error would only say that there is one. A cluster's folder
+  /// is refused too.
+  private void refuseServed(String verb) throws IOException {
+    pool.refuseCluster();
+    if (!pool.isDirectory()) {
+      return;
+    }
+    Path directory = pool.directory();
+    var server = RunningServer.find(directory);
+    if (server.isPresent()) {
+      throw new StorageException.Busy(
+          "%s is served by process %d; stop it to %s the pool"
+              .formatted(directory, server.get().pid(), verb));
+    }
+  }
+}

@@ -1,0 +1,76 @@
+package io.lumeo.service.pool;
+
+import io.lumeo.block.FileDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.pools.PoolOptionChanges;
+import io.lumeo.storage.Words;
+import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.Volumes;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The format and settings of a new pool.
+///
+/// @param dataSize in bytes; null for that of an existing file, or most of the free space
+/// @param metadataBytes 0 to derive it from the data size
+public record PoolSpec(
+    @Nullable Long dataSize,
+    long metadataBytes,
+    long blockBytes,
+    boolean skipBlockZeroing,
+    PoolChange settings) {
+
+  /// The minimum for a pool in its own directory. The file is sparse, so it costs no space.
+  private static final long LEAST_DATA_BYTES = 16L << 30;
+
+  private static final long LEAST_BLOCK_BYTES = 64 << 10;
+
+  private static final long MOST_BLOCK_BYTES = 1 << 30;
+
+  static final PoolSpec DEFAULT =
+      new PoolSpec(
+          null,
+          0,
+          LEAST_BLOCK_BYTES,
+          false,
+          new PoolChange(
+              null, null, List.of(), null, null, null, null, null, null, null, null, null));
+
+  /// What to make in `files`.
+  public Volumes.Format format(PoolFiles files) throws IOException {
+
+    if (blockBytes < LEAST_BLOCK_BYTES
+        || blockBytes > MOST_BLOCK_BYTES
+        || blockBytes % LEAST_BLOCK_BYTES != 0) {
+      throw new StorageException.InvalidArgument(
+          "a data block of %s is not possible; choose 64 KiB to 1 GiB in steps of 64 KiB"
+              .formatted(Words.flooredBytes(blockBytes)));
+    }
+    var dataBytes = dataBytes(files);
+    PoolOptionChanges.requirePossible(settings.options(""), dataBytes);
+    return new Volumes.Format(blockBytes, dataBytes, metadataBytes, options());
+  }
+
+  private long dataBytes(PoolFiles files) throws IOException {
+    if (dataSize != null) {
+      return dataSize;
+    }
+    var data = files.data();
+    if (Files.exists(data)) {
+      try (var device = files.open(data, FileDevice.Access.READ_ONLY)) {
+        return device.sizeBytes();
+      }
+    }
+    var free = NewPool.existingFolder(data).toFile().getUsableSpace();
+    var generous = Math.max(LEAST_DATA_BYTES, free / 10 * 9);
+    return generous - generous % blockBytes;
+  }
+
+  private PoolOptions options() throws StorageException {
+    return PoolOptionChanges.apply(
+        settings.options(""), PoolOptions.DEFAULT.withZeroNewBlocks(!skipBlockZeroing), blockBytes);
+  }
+}

@@ -1,0 +1,70 @@
+package io.lumeo.service.server;
+
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.EmbeddedAgent;
+import io.lumeo.agent.watch.Watch;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationFolder;
+import io.lumeo.storage.Inventory;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// Access to this process's agent: its systems, observations and configuration.
+///
+/// @param files of the configuration
+public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationFolder files) {
+
+  AgentState state() {
+    return agent.state();
+  }
+
+  public Configuration configuration() {
+    return state().configuration().get();
+  }
+
+  /// As finely as moments are kept.
+  public Instant now() {
+    return state().time().instant().truncatedTo(ChronoUnit.MILLIS);
+  }
+
+  /// All configured systems, in the order of the file.
+  public List<Member> members() {
+    var looks =
+        watch.looks().stream().collect(Collectors.toMap(look -> look.host().name(), look -> look));
+    return configuration().hosts().stream()
+        .map(host ->
+            new Member(
+                host,
+                Optional.ofNullable(looks.get(host.name())),
+                () -> agent.setup(host),
+                true,
+                () -> agent.requestPoll(host.name()),
+                watch.commandOptions()))
+        .toList();
+  }
+
+  /// One of them, or all.
+  ///
+  /// @throws StorageException.NotFound if there is none of that name
+  public List<Member> members(Optional<String> name) throws StorageException {
+    return name.isEmpty() ? members() : List.of(member(name.get()));
+  }
+
+  public Member member(String name) throws StorageException {
+    return Member.named(name, members());
+  }
+
+  /// The inventories of all systems ever seen.
+  public List<Inventory> inventories() {
+    return members().stream().flatMap(member -> member.inventory().stream()).toList();
+  }
+
+  /// The same, or that of one system.
+  public List<Inventory> inventories(Optional<String> system) throws StorageException {
+    return system.isEmpty() ? inventories() : member(system.get()).inventory().stream().toList();
+  }
+}

@@ -1,0 +1,281 @@
+package io.lumeo.service.server;
+
+import io.lumeo.agent.watch.ForecastView;
+import io.lumeo.agent.watch.MadeReport;
+import io.lumeo.alerts.Alert;
+import io.lumeo.alerts.AlertFix;
+import io.lumeo.alerts.KnownAlert;
+import io.lumeo.alerts.LabelMatcher;
+import io.lumeo.alerts.Silence;
+import io.lumeo.audit.AuditQuery;
+import io.lumeo.audit.AuditRecord;
+import io.lumeo.audit.Verification;
+import io.lumeo.block.StorageException;
+import io.lumeo.forecasts.Bucket;
+import io.lumeo.forecasts.Forecast;
+import io.lumeo.forecasts.Measure;
+import io.lumeo.forecasts.Resolution;
+import io.lumeo.forecasts.Samples;
+import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.service.ChangeReport;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.change.ChangeRunner;
+import io.lumeo.service.policy.PolicyRunService;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/// The alerts, silences, forecasts, reports and audit log of the agent in this process.
+/// Thread-safe.
+public record MonitoringService(ManagedSystems managed) {
+
+  private static final int MOST_MATCHERS = 20;
+
+  private static final int LONGEST_MATCHER = 500;
+
+  private static final int POINTS_AHEAD = 24;
+
+  /// What was measured of one thing.
+  ///
+  /// @param points seconds since 1970, and the value then
+  /// @param forecast seconds since 1970; what it is below in one of ten cases, in half, in nine of
+  ///   ten
+  public record Series(
+      String measure, String unit, List<List<Double>> points, List<List<Double>> forecast) {}
+
+  /// A silence: of one alert, or of all that match.
+  ///
+  /// @param alert the id of one
+  /// @param comment why, for whoever wonders
+  public record SilenceRequest(
+      @Nullable String alert, List<String> matchers, Instant until, String comment) {}
+
+  /// The result of a remedy.
+  ///
+  /// @param change null if the remedy runs a policy
+  public record Remedied(@Nullable ChangeReport change, List<OperationResult> runs) {}
+
+  /// The most severe first.
+  public List<KnownAlert> alerts() {
+    return managed.watch().alerts();
+  }
+
+  /// The options with which the command of a remedy finds the agent's configuration.
+  public List<String> commandOptions() {
+    return managed.watch().commandOptions();
+  }
+
+  public Alert alert(String id) throws StorageException {
+    return managed.watch().alerts().stream()
+        .map(KnownAlert::alert)
+        .filter(any -> any.fingerprint().equals(id))
+        .findFirst()
+        .orElseThrow(() -> new StorageException.NotFound("there is no alert '%s'".formatted(id)));
+  }
+
+  /// @throws StorageException.Busy if the alert no longer offers this remedy
+  public Remedied applyRemedy(ServerContext context, Alert alert, String id)
+      throws StorageFailure, IOException, InterruptedException {
+    var remedy =
+        AlertFix.of(alert, commandOptions()).stream()
+            .filter(any -> any.id().equals(id))
+            .findFirst()
+            .orElseThrow(() ->
+                new StorageException.Busy(
+                    "alert '%s' no longer has the remedy '%s'; look at the alert again"
+                        .formatted(alert.fingerprint(), id)));
+    var change = remedy.change();
+    if (change == null) {
+      var runs = new PolicyRunService(context.on(Optional.of(alert.system())));
+      return new Remedied(null, runs.run(Objects.requireNonNull(remedy.policy())).results());
+    }
+    try {
+      var report = ChangeRunner.one(context, alert.system(), _ -> change);
+      if (!context.dryRun()) {
+        managed.watch().checkAgain(alert);
+      }
+      return new Remedied(report, List.of());
+    } catch (StorageFailure.InvalidArgument stale) {
+      // The caller gave no value, so the pool has changed since the server chose one.
+      throw new StorageFailure.Moved(stale.getMessage() + "; look at the alert again");
+    }
+  }
+
+  public List<Silence> silences() {
+    return managed.watch().silences();
+  }
+
+  /// Adds a silence to the agent's state.
+  public Silence silence(SilenceRequest wanted, String author) throws IOException {
+
+    var now = managed.now();
+    if (!wanted.until().isAfter(now)) {
+      throw new StorageException.InvalidArgument(
+          "%s is over; say until when nothing is to be announced".formatted(wanted.until()));
+    }
+    if (wanted.comment().isBlank()) {
+      throw new StorageException.InvalidArgument("say why, for whoever wonders: 'comment'");
+    }
+    var silence =
+        new Silence(
+            UUID.randomUUID().toString(),
+            matchers(wanted),
+            now,
+            wanted.until().truncatedTo(ChronoUnit.MILLIS),
+            author,
+            wanted.comment());
+    managed.watch().silence(silence);
+    return silence;
+  }
+
+  public void endSilence(String id) throws IOException {
+
+    if (!managed.watch().endSilence(id)) {
+      throw new StorageException.NotFound(
+          id.startsWith("configuration-")
+              ? "silence '%s' stands in the configuration; take it out there".formatted(id)
+              : "there is no silence '%s'".formatted(id));
+    }
+  }
+
+  /// When the pools and volumes of these inventories will be full.
+  public List<ForecastView> forecasts(List<Inventory> inventories) {
+    return inventories.stream()
+        .flatMap(inventory ->
+            managed.watch().fillings(inventory.system()).stream()
+                .map(filling ->
+                    ForecastView.of(
+                        inventory.system(),
+                        inventory.nameOf(filling.uuid()).orElse(filling.uuid()),
+                        filling)))
+        .toList();
+  }
+
+  /// At most `points` samples of a pool or volume, and its forecast for half that period.
+  public Series series(
+      String system, String uuid, Measure measure, Instant from, Instant to, int points)
+      throws IOException {
+    var key = new SeriesKey(system, uuid, measure);
+    var now = managed.now();
+    var history =
+        Samples.openToRead(managed.state().database())
+            .history(key, from, to, Resolution.fitting(from, now));
+    return new Series(
+        Records.word(measure),
+        Records.word(measure.unit()),
+        thinned(history, points),
+        ahead(key, now.plus(Duration.between(from, to).dividedBy(2))));
+  }
+
+  public List<AuditRecord> searchAudit(AuditQuery query) throws IOException {
+    return managed.state().audit().search(query);
+  }
+
+  public Verification verifyAudit() throws IOException {
+    return managed.state().audit().verify();
+  }
+
+  /// The stored reports, the latest first.
+  public List<MadeReport> reports() {
+    return managed.watch().reports();
+  }
+
+  /// Creates and stores a report.
+  ///
+  /// @param name of a configured report; empty for everything
+  public MadeReport createReport(Optional<String> name, Duration period) throws IOException {
+    return managed.watch().makeReport(name, period, managed.now());
+  }
+
+  private List<LabelMatcher> matchers(SilenceRequest wanted) throws StorageException {
+    if ((wanted.alert() == null) == wanted.matchers().isEmpty()) {
+      throw new StorageException.InvalidArgument(
+          "say what is not to be announced: the id of an 'alert', or 'matchers' such as host=\"db1\"");
+    }
+    if (wanted.alert() != null) {
+      return matchers(wanted.alert());
+    }
+    if (wanted.matchers().size() > MOST_MATCHERS
+        || wanted.matchers().stream().anyMatch(text -> text.length() > LONGEST_MATCHER)) {
+      throw new StorageException.InvalidArgument(
+          "a silence has at most %d matchers of %d characters each; make several silences"
+              .formatted(MOST_MATCHERS, LONGEST_MATCHER));
+    }
+    var matchers = new ArrayList<LabelMatcher>();
+    for (var text : wanted.matchers()) {
+      try {
+        matchers.add(LabelMatcher.parse(text));
+      } catch (IllegalArgumentException e) {
+        throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
+      }
+    }
+    return matchers;
+  }
+
+  private List<LabelMatcher> matchers(String id) throws StorageException {
+    var alert = alert(id);
+    var matchers = new ArrayList<LabelMatcher>();
+    matchers.add(new LabelMatcher("alertname", true, false, alert.rule()));
+    alert
+        .labels()
+        .forEach((name, value) -> matchers.add(new LabelMatcher(name, true, false, value)));
+    return matchers;
+  }
+
+  /// The UUID of a pool or volume.
+  public String uuidOf(String system, String object) throws StorageException {
+    var inventory = managed.member(system).seen();
+    for (var pool : inventory.pools()) {
+      if (object.equals(pool.uuid()) || object.equals(inventory.nameOf(pool))) {
+        return pool.uuid();
+      }
+    }
+    for (var volume : inventory.volumes()) {
+      if (object.equals(volume.uuid())
+          || object.equals(volume.name())
+          || object.equals(inventory.nameOf(volume))) {
+        return volume.uuid();
+      }
+    }
+    throw new StorageException.NotFound(
+        "%s has nothing that is called '%s'".formatted(inventory.system(), object));
+  }
+
+  /// So many points at most, each the last of those it stands for.
+  private static List<List<Double>> thinned(List<Bucket> history, int count) {
+    var step = Math.max(1, Math.ceilDiv(history.size(), count));
+    var points = new ArrayList<List<Double>>();
+    for (var i = history.size() - 1; i >= 0; i -= step) {
+      var sample = history.get(i).sample();
+      points.add(List.of((double) sample.at().getEpochSecond(), sample.value()));
+    }
+    return points.reversed();
+  }
+
+  private List<List<Double>> ahead(SeriesKey key, Instant until) {
+    var outlook = managed.watch().outlooks().get(key.system());
+    if (outlook == null
+        || !(outlook.outlook(key.uuid(), key.measure()).orElse(null) instanceof Forecast forecast)
+        || !forecast.from().isBefore(until)) {
+      return List.of();
+    }
+    var step = Duration.between(forecast.from(), until).dividedBy(POINTS_AHEAD);
+    var points = new ArrayList<List<Double>>();
+    for (var i = 0; i <= POINTS_AHEAD; i++) {
+      var at = forecast.from().plus(step.multipliedBy(i));
+      var band = forecast.at(at);
+      points.add(List.of((double) at.getEpochSecond(), band.low(), band.likely(), band.high()));
+    }
+    return points;
+  }
+}

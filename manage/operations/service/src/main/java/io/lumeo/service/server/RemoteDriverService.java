@@ -1,0 +1,137 @@
+package io.lumeo.service.server;
+
+import io.lumeo.agent.ChangeRequest;
+import io.lumeo.agent.Installation;
+import io.lumeo.service.Activity;
+import io.lumeo.service.client.DriverBodies.Details;
+import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
+import io.lumeo.service.client.DriverBodies.UnmodifiedExtents;
+import io.lumeo.service.client.InventoryPage;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Optional;
+
+/// The server side of `RemoteSystem`: the driver of the served pool, for other processes. It
+/// applies only plans that it has made itself. Thread-safe.
+public final class RemoteDriverService {
+
+  /// A plan older than this many must be made again.
+  private static final int MOST_KEPT = 512;
+
+  private final ServedSystems systems;
+
+  /// By id, oldest first. Guarded by itself.
+  private final LinkedHashMap<String, Plan> plans = new LinkedHashMap<>();
+
+  public RemoteDriverService(ServedSystems systems) {
+    this.systems = systems;
+  }
+
+  public Details details(String name, String uuid) throws StorageFailure, IOException {
+    return new Details(system(name).details(uuid));
+  }
+
+  public UnmodifiedExtents unmodified(String name, String uuid) throws StorageFailure, IOException {
+    return new UnmodifiedExtents(system(name).unmodifiedExtents(uuid));
+  }
+
+  public UnfinishedPlans unfinished(String name) throws StorageFailure, IOException {
+    return new UnfinishedPlans(system(name).unfinished());
+  }
+
+  /// A page has all pools, and the next volumes by name.
+  public InventoryPage inventory(String name, String after, int limit)
+      throws StorageFailure, IOException {
+    var all = system(name).inventory();
+
+    var page =
+        all.volumes().stream()
+            .filter(volume -> volume.storedName().compareTo(after) > 0)
+            .sorted(Comparator.comparing(Volume::storedName))
+            .limit(limit)
+            .toList();
+    return InventoryPage.of(all, page);
+  }
+
+  public Plan plan(String name, Change change) throws StorageFailure, IOException {
+    var plan = system(name).planFromLastLook(change);
+    synchronized (plans) {
+      plans.put(plan.id(), plan);
+      if (plans.size() > MOST_KEPT) {
+        plans.pollFirstEntry();
+      }
+    }
+    return plan;
+  }
+
+  /// The owner's rules are the client's to apply: it has made them part of its plan.
+  public Outcome apply(ServerContext context, String name, String id, Optional<String> verb)
+      throws StorageFailure, IOException {
+    var plan = kept(id);
+    var planned =
+        new ForwardingSystem(system(name)) {
+          @Override
+          public Plan planFromLastLook(Change change) {
+            return plan;
+          }
+        };
+    var request =
+        new ChangeRequest(planned, context.author(), _ -> plan.change())
+            .confirmedBy(_ -> {
+              context.requester().applying(plan.id());
+              context.requester().audited(true);
+              return true;
+            });
+    verb.ifPresent(request::recordedAs);
+    try (var progress = context.progress(Activity.STEPS)) {
+      return systems.changes().change(request.reportingTo(progress)).outcome().orElseThrow();
+    } finally {
+      context.changed(planned.name());
+    }
+  }
+
+  /// Completes or rolls back an interrupted plan. Succeeds if it has ended already.
+  public Outcome settle(ServerContext context, String name, String id, boolean finish)
+      throws StorageFailure, IOException {
+    var system = system(name);
+
+    var half = system.unfinished().stream().filter(one -> one.plan().id().equals(id)).findFirst();
+    if (half.isEmpty()) {
+      return Outcome.ended(id);
+    }
+    context.requester().audited(true);
+    try (var progress = context.progress(Activity.STEPS)) {
+      return finish
+          ? systems.changes().finish(system, context.author(), half.get(), progress)
+          : systems.changes().undo(system, context.author(), half.get(), progress);
+    } finally {
+      context.changed(system.name());
+    }
+  }
+
+  private Plan kept(String id) throws StorageFailure {
+    synchronized (plans) {
+      var plan = plans.get(id);
+      if (plan == null) {
+        throw new StorageFailure.Moved(
+            "the server does not know plan %s: it is old, or was made before the server started; plan again"
+                .formatted(Words.printable(id)));
+      }
+      return plan;
+    }
+  }
+
+  /// The client has an installation of its own, so it gets the system without this one's.
+  private StorageSystem system(String name) throws IOException {
+    return Installation.without(systems.served(name).setup().system());
+  }
+}

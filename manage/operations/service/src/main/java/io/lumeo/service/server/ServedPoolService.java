@@ -1,0 +1,44 @@
+package io.lumeo.service.server;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.pools.AllocationView;
+import io.lumeo.pools.ExportView;
+import io.lumeo.pools.OpenPool;
+import io.lumeo.pools.PoolView;
+import io.lumeo.pools.StatusView;
+import io.lumeo.service.client.DriverBodies;
+import java.io.IOException;
+import java.util.List;
+
+/// The details and exports of the pool that this process serves. Any other system is not found.
+/// Thread-safe.
+public record ServedPoolService(ServedSystems systems, OpenPool volumes) {
+
+  /// Takes no inventory: this is asked for every second.
+  public PoolView pool(String system, String name) throws IOException {
+    systems.served(system);
+    var pool = volumes.pool();
+
+    if (!List.of(pool.name(), pool.uuid(), DriverBodies.OWN).contains(name)) {
+      throw new StorageException.NotFound(
+          "there is no pool '%s'; the pool here is '%s'".formatted(name, pool.name()));
+    }
+    return pool;
+  }
+
+  public List<ExportView> exports(String system) throws IOException {
+    systems.served(system);
+    return volumes.exports();
+  }
+
+  public StatusView status(String system, String name) throws IOException {
+    pool(system, name);
+    return volumes.status();
+  }
+
+  /// A map of the data device, divided into `parts`.
+  public AllocationView allocation(String system, String name, int parts) throws IOException {
+    pool(system, name);
+    return volumes.allocation(parts);
+  }
+}

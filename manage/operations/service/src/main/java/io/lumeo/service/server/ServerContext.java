@@ -1,0 +1,164 @@
+package io.lumeo.service.server;
+
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.Author;
+import io.lumeo.agent.ChangeRecorder;
+import io.lumeo.agent.ChangeService;
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.RunContext;
+import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.watch.Watch;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.service.HostResults;
+import io.lumeo.service.OpenSystem;
+import io.lumeo.service.Requester;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.Workspace;
+import io.lumeo.service.config.ConfigurationStore;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/// The context of a request to a server. It uses the open systems, state and cached inventories of
+/// the agent in this process. Without an agent, only the volumes of the served pool can be changed.
+///
+/// @param host restricts requests about all hosts to this one
+public record ServerContext(
+    ServedSystems systems, Author author, Requester requester, Optional<String> host)
+    implements ServiceContext {
+  public ServerContext on(Optional<String> only) {
+    return new ServerContext(systems, author, requester, only);
+  }
+
+  @Override
+  public TimeSource time() {
+    return systems.managed().map(all -> all.state().time()).orElseGet(TimeSource::system);
+  }
+
+  @Override
+  public RandomGenerator random() {
+    return new Random();
+  }
+
+  @Override
+  public OpenSystem open(String system) throws IOException {
+    return new OpenSystem(
+        systems.member(system).setup(),
+        systems.managed().map(ManagedSystems::configuration),
+        NameResolver::new);
+  }
+
+  @Override
+  public HostSetup open(Configuration configuration, HostSettings settings) {
+    return managed().agent().setup(settings);
+  }
+
+  @Override
+  public <T> T read(String system, SystemQuery<T> query) throws StorageFailure, IOException {
+    var member = systems.member(system);
+    return query.run(member.setup().system(), new NameResolver(member.seen()));
+  }
+
+  @Override
+  public NameResolver readConfigured(String system) throws StorageFailure, IOException {
+    var members = managed().members(system.isEmpty() ? host : Optional.of(system));
+    if (members.size() != 1) {
+      throw new StorageException.InvalidArgument("say in 'system' where the volumes are");
+    }
+    return new NameResolver(members.getFirst().setup().system().outline());
+  }
+
+  @Override
+  public List<HostSettings> hosts(Configuration configuration) throws IOException {
+    return managed().members(host).stream().map(Member::settings).toList();
+  }
+
+  @Override
+  public <T> HostResults<T> survey(
+      Configuration configuration, BiFunction<Inventory, Supplier<ForecastSource>, List<T>> rows)
+      throws IOException {
+    var inventories = managed().inventories(host);
+    var all = inventories.stream().flatMap(seen -> rows.apply(seen, managed()::watch).stream());
+    return new HostResults<>(all.toList(), inventories.size(), List.of());
+  }
+
+  @Override
+  public ConfigurationStore configurationStore(String system) {
+    return new AgentConfigurationStore(managed(), author.actor());
+  }
+
+  @Override
+  public <T> T withState(Configuration configuration, String component, StateQuery<T> query)
+      throws StorageFailure, IOException {
+    return query.run(Optional.of(managed().state().database()));
+  }
+
+  @Override
+  public ChangeService changes(Optional<Configuration> configuration) {
+    return systems.changes();
+  }
+
+  @Override
+  public Workspace workspace(Optional<Configuration> configuration) {
+    var state = managed().state().askedBy(author.actor(), dryRun());
+    return new AgentWorkspace(state, state.changes(), state.recorder(), managed().watch());
+  }
+
+  @Override
+  public boolean hasAgent(Configuration configuration) {
+    return systems.managed().isPresent();
+  }
+
+  @Override
+  public void changed(String system) {
+    systems
+        .managed()
+        .ifPresent(all -> {
+          all.agent().refresh(system);
+          if (!dryRun()) {
+            all.watch().recheck(system);
+          }
+        });
+  }
+
+  @Override
+  public String displayName(NameResolver names, Volume volume) {
+    return names.inventory().nameOf(volume);
+  }
+
+  @Override
+  public List<String> commandOptions() {
+    return systems.managed().map(all -> all.watch().commandOptions()).orElse(List.of());
+  }
+
+  ManagedSystems managed() {
+    return systems
+        .managed()
+        .orElseThrow(() -> new IllegalStateException("this server has no agent"));
+  }
+
+  private record AgentWorkspace(
+      AgentState state, ChangeService changes, ChangeRecorder recorder, Watch watch)
+      implements Workspace {
+    @Override
+    public RunContext on(HostSetup host) {
+      return new RunContext(host, state, watch, () -> false);
+    }
+
+    @Override
+    public RunContext on(HostSetup host, Inventory inventory) {
+      return on(host);
+    }
+  }
+}

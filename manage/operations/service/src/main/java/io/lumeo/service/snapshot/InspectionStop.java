@@ -1,0 +1,78 @@
+package io.lumeo.service.snapshot;
+
+import io.lumeo.service.Activity;
+import io.lumeo.service.ProgressScope;
+import io.lumeo.service.Requester;
+import io.lumeo.service.StopSignal;
+import io.lumeo.storage.Progress;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/// Stops an inspection on Ctrl-C or SIGTERM, and lets it detach what it has attached.
+///
+/// An inspection asks between its steps. One that does not ask soon is waiting for a program that
+/// got no signal, and is interrupted. One that has asked is cleaning up, and is left alone.
+final class InspectionStop implements Progress, AutoCloseable {
+  private static final Duration GRACE = Duration.ofSeconds(2);
+
+  private final StopSignal stop;
+  private final ProgressScope listener;
+  private final Thread worker = Thread.currentThread();
+  private final CountDownLatch ending = new CountDownLatch(1);
+
+  private InspectionStop(StopSignal stop, ProgressScope listener) {
+    this.listener = listener;
+    this.stop = stop;
+  }
+
+  /// For an inspection on this thread, which also closes it.
+  static InspectionStop arm(Requester requester) {
+    var stop = requester.stop();
+    stop.arm();
+    var armed = new InspectionStop(stop, requester.progress(Activity.STEPS));
+    Thread.ofVirtual().name("inspection stop").start(armed::watch);
+    return armed;
+  }
+
+  private void watch() {
+    stop.await();
+    try {
+      if (stop.isAsked() && !ending.await(GRACE.toMillis(), TimeUnit.MILLISECONDS)) {
+        interruptWorker();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private synchronized void interruptWorker() {
+    if (ending.getCount() > 0) {
+      worker.interrupt();
+    }
+  }
+
+  @Override
+  public void report(String what, long done, long total) {
+    listener.report(what, done, total);
+  }
+
+  @Override
+  public boolean isCancelled() {
+    boolean isAsked = stop.isAsked() || listener.isCancelled();
+    if (isAsked) {
+      ending.countDown();
+    }
+    return isAsked;
+  }
+
+  /// Takes the interrupt back, so that the result can be printed.
+  @Override
+  public synchronized void close() {
+    listener.close();
+    ending.countDown();
+    if (stop.isAsked()) {
+      Thread.interrupted();
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package io.lumeo.service.snapshot;
+
+import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.runs.SnapshotOperations;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.Workspace;
+import io.lumeo.service.change.Guards;
+import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.storage.IncompleteCopies;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/// A snapshot, or a volume to take one of, on its open system.
+///
+/// @param configuration empty if none covers the system
+/// @param name in results
+public record ResolvedSnapshot(
+    HostSetup host,
+    Optional<Configuration> configuration,
+    NameResolver names,
+    Volume snapshot,
+    String name) {
+  /// Reads the system. Refuses an incomplete copy, and warns of a diverged one.
+  public static ResolvedSnapshot find(ServiceContext context, VolumeRef ref)
+      throws StorageFailure, IOException {
+    var system = context.open(ref.system());
+    var names = system.naming().apply(system.host().system().inventory());
+    var found = IncompleteCopies.check(ref.resolve(names));
+    if (found.tags().contains(OwnTags.DIVERGED)) {
+      context.warn(
+          "%s is a copy that differs from its source snapshot".formatted(names.address(found)));
+    }
+    return new ResolvedSnapshot(
+        system.host(), system.configuration(), names, found, context.displayName(names, found));
+  }
+
+  /// The system as the caller names it.
+  public String system() {
+    return names.systemName();
+  }
+
+  public Inventory inventory() {
+    return names.inventory();
+  }
+
+  public OperationResult done(String message) {
+    return OperationResult.done(system(), name, message);
+  }
+
+  public OperationResult would(String message) {
+    return OperationResult.would(system(), name, message);
+  }
+
+  public SnapshotReport report(OperationResult result) {
+    return new SnapshotReport(snapshot, name, List.of(result));
+  }
+
+  SnapshotReport report(ActionResult result) {
+    return report(OperationResult.of(system(), name, result));
+  }
+
+  /// The audited operations of its system, in the caller's name.
+  SnapshotOperations operations(ServiceContext context, Workspace workspace) throws IOException {
+    var author = context.author();
+    var changes = workspace.changes().guardedBy(Guards.of(context, host, configuration));
+    return new SnapshotOperations(changes, workspace.recorder(), author.actor(), author.source());
+  }
+}

@@ -1,0 +1,188 @@
+package io.lumeo.service.snapshot;
+
+import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.runs.SnapshotOperations;
+import io.lumeo.block.StorageException;
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.Activity;
+import io.lumeo.service.OperationResult;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.Inspection;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Restores data from a snapshot: files, a new volume, or the origin in place.
+public record RestoreService(ServiceContext context) {
+  public SnapshotReport toNewVolume(Address address, String name)
+      throws StorageFailure, IOException {
+    var found = ResolvedSnapshot.find(context, VolumeRef.snapshot(address));
+    try (var workspace = context.workspace(found.configuration())) {
+      return found.report(
+          found
+              .operations(context, workspace)
+              .toNewVolume(found.host(), found.snapshot(), name, Progress.none()));
+    }
+  }
+
+  /// Replaces the content of the origin, after confirmation and a safety snapshot.
+  public SnapshotReport inPlace(Address address, boolean keepSnapshot)
+      throws StorageFailure, IOException {
+    var found = ResolvedSnapshot.find(context, VolumeRef.snapshot(address));
+    context.confirm(
+        "restoring %s in place replaces what its volume holds now%s"
+            .formatted(found.name(), keepSnapshot ? "" : ", and uses the snapshot up"));
+    try (var workspace = context.workspace(found.configuration())) {
+      return found.report(
+          found
+              .operations(context, workspace)
+              .inPlace(
+                  found.host(),
+                  found.inventory(),
+                  origin(found),
+                  found.snapshot(),
+                  keepSnapshot,
+                  context.now(),
+                  Progress.none()));
+    }
+  }
+
+  /// Copies files and directories out of a snapshot, without overwriting any. Requires root.
+  ///
+  /// @param to a directory on the host of the snapshot; null for `restored-SNAPSHOT`
+  public SnapshotReport files(Address address, List<String> files, @Nullable String to)
+      throws StorageFailure, IOException, InterruptedException {
+    var found = ResolvedSnapshot.find(context, VolumeRef.snapshot(address));
+    try (var workspace = context.workspace(found.configuration())) {
+      return found.report(copyOut(found.operations(context, workspace), found, files, to));
+    }
+  }
+
+  /// Copies one regular file of a snapshot into an existing file on this machine. Requires root.
+  public void download(Address address, String path, Path file) throws StorageFailure, IOException {
+    var found = ResolvedSnapshot.find(context, VolumeRef.snapshot(address));
+    try (var workspace = context.workspace(found.configuration());
+        var progress = context.progress(Activity.STEPS)) {
+      if (found.host().throughHelper()) {
+        throw new StorageFailure.Denied("root's helper hands out nothing that volumes hold");
+      }
+      var inspection =
+          found
+              .operations(context, workspace)
+              .download(found.host(), found.snapshot(), path, file, progress);
+      if (inspection.copied().isEmpty()) {
+        throw new StorageFailure.Refused(
+            "%s of %s cannot be downloaded: %s"
+                .formatted(
+                    Words.printable(path), found.name(), inspection.findings().getLast().detail()),
+            RemedyAction.RESTORE_FILES.of().withInstruction("check the path, or use '{command}'"));
+      }
+    } catch (StorageFailure.Denied | StorageFailure.CommandFailed failure) {
+      throw new StorageException.Unsupported(
+          "this server cannot mount %s, which takes root: %s"
+              .formatted(found.name(), failure.getMessage()),
+          RemedyAction.RESTORE_FILES.of().withInstruction("use '{command}' as root"));
+    }
+  }
+
+  private static Volume origin(ResolvedSnapshot found) throws StorageFailure {
+    return found.inventory().volumes().stream()
+        .filter(volume -> volume.uuid().equals(found.snapshot().origin()))
+        .findFirst()
+        .orElseThrow(() ->
+            new StorageFailure.NotFound(
+                "what %s was taken of is no longer there; restore it --to a new volume"
+                    .formatted(found.name())));
+  }
+
+  private OperationResult copyOut(
+      SnapshotOperations restores, ResolvedSnapshot found, List<String> files, @Nullable String to)
+      throws StorageFailure, IOException, InterruptedException {
+    if (found.host().throughHelper()) {
+      throw new StorageFailure.Refused(
+          "root's helper hands out nothing that volumes hold; run this as root, or add --sudo");
+    }
+    var named = Path.of(to == null ? "restored-" + found.snapshot().name() : to);
+    var folder = named.isAbsolute() ? named : workingFolder(found).resolve(named).normalize();
+    if (context.dryRun()) {
+      restores.files(found.host(), found.snapshot(), files, folder, Progress.none());
+      return found.would("copy %s to %s".formatted(String.join(", ", files), folder));
+    }
+    boolean isNew = !run(found, "test", "-d", folder.toString()).succeeded();
+    if (isNew) {
+      // Private, because copies keep their owners and setuid bits.
+      require(found, "mkdir", "-p", "-m", "700", folder.toString());
+    }
+    if (to == null) {
+      requireOwn(found, folder);
+    }
+    try (var stop = InspectionStop.arm(context.requester())) {
+      return line(found, restores.files(found.host(), found.snapshot(), files, folder, stop));
+    } finally {
+      if (isNew) {
+        run(found, "rmdir", folder.toString()); // succeeds only if nothing was copied
+      }
+    }
+  }
+
+  /// The default folder's name can be guessed, so another user may have put a link or a folder
+  /// there, as in `/tmp`, to read the copies or to have root write them anywhere.
+  private static void requireOwn(ResolvedSnapshot found, Path folder)
+      throws StorageFailure, InterruptedException {
+    var path = folder.toString();
+    if (!run(found, "test", "-O", path, "-a", "!", "-L", path).succeeded()) {
+      throw new StorageFailure.Refused(
+          "%s is a link or another user's, so nothing is copied there; name a folder with --to"
+              .formatted(folder));
+    }
+  }
+
+  /// The caller's folder on this machine, the login's home on another.
+  private static Path workingFolder(ResolvedSnapshot found)
+      throws StorageFailure, InterruptedException {
+    return Path.of(require(found, "pwd").replaceFirst("\n$", ""));
+  }
+
+  private static String require(ResolvedSnapshot found, String... words)
+      throws StorageFailure, InterruptedException {
+    var result = run(found, words);
+    if (!result.succeeded()) {
+      throw new StorageFailure.CommandFailed(
+          "%s; name another folder with --to".formatted(result.complaint()));
+    }
+    return result.stdout();
+  }
+
+  private static CommandResult run(ResolvedSnapshot found, String... words)
+      throws StorageFailure, InterruptedException {
+    try {
+      return found.host().commands().run(Command.of(List.of(words)));
+    } catch (CommandFailure e) {
+      throw new StorageFailure.CommandFailed(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static OperationResult line(ResolvedSnapshot found, Inspection inspection) {
+    var missed =
+        inspection.findings().stream()
+            .filter(finding -> !finding.passed())
+            .map(finding -> finding.check() + ": " + finding.detail())
+            .toList();
+    var copied = inspection.copied().stream().map(file -> "copied to " + file).toList();
+    var what = String.join("; ", Stream.concat(missed.stream(), copied.stream()).toList());
+    return missed.isEmpty()
+        ? found.done(what)
+        : OperationResult.of(found.system(), found.name(), new ActionResult.Failed(what, false));
+  }
+}

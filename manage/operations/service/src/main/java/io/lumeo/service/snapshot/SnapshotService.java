@@ -1,0 +1,205 @@
+package io.lumeo.service.snapshot;
+
+import io.lumeo.agent.runs.VerificationRun;
+import io.lumeo.policies.SnapshotTags;
+import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.SizeChange;
+import io.lumeo.service.change.ChangeRunner;
+import io.lumeo.service.change.ChangeSet;
+import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.ChangedExtent;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Creates, holds, verifies and rolls back to snapshots.
+public record SnapshotService(ServiceContext context) {
+  /// Creates one snapshot, or several atomically.
+  public ChangeReport create(String system, List<NewSnapshot> wanted)
+      throws StorageFailure, IOException {
+    return ChangeRunner.run(
+        context,
+        system,
+        names -> {
+          var seen = names.inventory();
+          var all = new ArrayList<Change.CreateSnapshot>();
+          for (var one : wanted) {
+            var origin = names.volumeOrSnapshot(one.origin());
+            var name = one.name() == null ? seen.snapshotName(origin, seen.takenAt()) : one.name();
+            all.add(
+                new Change.CreateSnapshot(
+                    origin.uuid(),
+                    name,
+                    one.store(),
+                    one.active(),
+                    one.readOnly(),
+                    new TreeSet<>(one.tags())));
+          }
+          var taken =
+              all.stream().map(Change.CreateSnapshot::name).collect(Collectors.joining("', '"));
+          return ChangeSet.of(all.size() == 1 ? all.getFirst() : new Change.CreateSnapshots(all))
+              .saying("snapshot '%s' taken".formatted(taken));
+        });
+  }
+
+  /// Rolls a volume back, after confirmation.
+  public ChangeReport rollBack(Rollback wanted) throws StorageFailure, IOException {
+    return ChangeRunner.run(context, wanted.snapshot().system(), names -> rollback(names, wanted));
+  }
+
+  /// Extends the store of a classic snapshot.
+  public ChangeReport extendStore(Address address, SizeChange size)
+      throws StorageFailure, IOException {
+    return ChangeRunner.one(
+        context,
+        address.system(),
+        names -> {
+          var snapshot = names.snapshot(address.path());
+          long storeBytes =
+              snapshot.data() == null ? snapshot.sizeBytes() : snapshot.data().sizeBytes();
+          return new Change.ExtendSnapshotStore(snapshot.uuid(), size.applyTo(storeBytes));
+        });
+  }
+
+  /// The ranges in which a snapshot differs from an older one.
+  ///
+  /// @param since a snapshot of the same system; null for all ranges that hold data
+  public List<ChangedExtent> changes(Address address, @Nullable String since)
+      throws StorageFailure, IOException {
+    return context.read(
+        address.system(),
+        (system, names) ->
+            ChangedExtent.of(
+                system.delta(
+                    uuid(names, address.path()), since == null ? null : uuid(names, since))));
+  }
+
+  /// At most `limit` of these ranges, from a byte offset on.
+  public List<ChangedExtent> changes(
+      Address address, @Nullable String since, long offset, int limit)
+      throws StorageFailure, IOException {
+    return context.read(
+        address.system(),
+        (system, names) ->
+            ChangedExtent.of(
+                system.delta(
+                    uuid(names, address.path()),
+                    since == null ? null : uuid(names, since),
+                    offset,
+                    limit)));
+  }
+
+  /// Protects a snapshot from deletion until the holder releases it.
+  public SnapshotReport hold(Address address, String holder) throws StorageFailure, IOException {
+    return changeHold(ResolvedSnapshot.find(context, VolumeRef.snapshot(address)), holder, true);
+  }
+
+  /// Releases a hold.
+  ///
+  /// @param isImplied whether the holder is only a default; it is then an error if only others hold
+  ///   the snapshot
+  public SnapshotReport release(Address address, String holder, boolean isImplied)
+      throws StorageFailure, IOException {
+    var found = ResolvedSnapshot.find(context, VolumeRef.snapshot(address));
+    if (isImplied) {
+      requireHolder(found, holder);
+    }
+    return changeHold(found, holder, false);
+  }
+
+  /// Checks that the file system of a snapshot can be read.
+  ///
+  /// @param sentinels files that it must contain
+  /// @param manifest a file in it with SHA-256 checksums
+  public SnapshotReport verify(Address address, List<String> sentinels, Optional<Path> manifest)
+      throws StorageFailure, IOException, InterruptedException {
+    var found = ResolvedSnapshot.find(context, VolumeRef.snapshot(address));
+    if (context.dryRun()) {
+      return found.report(found.would("look into it, and change nothing that stays"));
+    }
+    context.requester().audited(true);
+    try (var workspace = context.workspace(found.configuration());
+        var stop = InspectionStop.arm(context.requester())) {
+      return found.report(
+          new VerificationRun(workspace.on(found.host()), stop)
+              .verify(
+                  context.author().actor(),
+                  found.snapshot().uuid(),
+                  found.name(),
+                  sentinels,
+                  manifest));
+    } finally {
+      context.changed(found.host().name());
+    }
+  }
+
+  private ChangeSet rollback(NameResolver names, Rollback wanted)
+      throws StorageFailure, IOException {
+    var ref = VolumeRef.snapshot(wanted.snapshot());
+    var snapshot =
+        wanted.volume() == null
+            ? ref.resolve(names)
+            : names.snapshotOf(names.volume(wanted.volume()), wanted.snapshot().path());
+    ref.requireShown(names, snapshot, context.requester().prompts());
+    var volume = wanted.volume() == null ? names.origin(snapshot) : names.volume(wanted.volume());
+    if (!volume.uuid().equals(snapshot.origin())) {
+      context.requester().requireAccess(wanted.snapshot());
+    }
+    boolean keep =
+        Objects.requireNonNullElse(
+            wanted.keepSnapshot(), snapshot.kind() != Volume.Kind.CLASSIC_SNAPSHOT);
+    var summary = "'%s' is as it was at '%s'".formatted(volume.name(), snapshot.name());
+    String safety = null;
+    if (wanted.safety()) {
+      var seen = names.inventory();
+      safety =
+          Objects.requireNonNullElse(wanted.safetyName(), seen.safetyName(volume, seen.takenAt()));
+      summary += "; what it held is kept in the snapshot '%s'".formatted(safety);
+    }
+    return ChangeSet.of(new Change.RollBack(volume.uuid(), snapshot.uuid(), keep, safety))
+        .saying(summary);
+  }
+
+  /// A UUID also finds a snapshot in the trash, which may be the base of a copy.
+  private static String uuid(NameResolver names, String snapshot) throws StorageFailure {
+    return names.inventory().volume(snapshot).isPresent()
+        ? snapshot
+        : names.snapshot(snapshot).uuid();
+  }
+
+  private SnapshotReport changeHold(ResolvedSnapshot found, String holder, boolean hold)
+      throws IOException {
+    context.requester().audited(true);
+    try (var workspace = context.workspace(found.configuration())) {
+      var operations = found.operations(context, workspace);
+      return found.report(
+          hold
+              ? operations.hold(found.host(), found.snapshot(), holder)
+              : operations.release(found.host(), found.snapshot(), holder));
+    } finally {
+      context.changed(found.host().name());
+    }
+  }
+
+  /// Another's hold is released only by naming it.
+  private static void requireHolder(ResolvedSnapshot found, String user) throws StorageFailure {
+    var holders = SnapshotTags.read(found.snapshot(), false, false).holds();
+    if (!holders.isEmpty() && !holders.contains(user)) {
+      throw new StorageFailure.Refused(
+          "%s is held by %s, not by you; say whose hold to release with --by"
+              .formatted(found.name(), String.join(", ", holders)));
+    }
+  }
+}

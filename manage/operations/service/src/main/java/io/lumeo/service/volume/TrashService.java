@@ -1,0 +1,179 @@
+package io.lumeo.service.volume;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.change.ChangeRunner;
+import io.lumeo.service.change.ChangeSet;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Deletes volumes and snapshots, and restores or purges what is in the trash.
+public record TrashService(ServiceContext context) {
+  /// Moves volumes of one system to the trash. Nothing is changed unless all are found.
+  ///
+  /// @param keepFor null for seven days
+  public ChangeReport trash(List<VolumeRef> refs, @Nullable Duration keepFor)
+      throws StorageFailure, IOException {
+    var time = Objects.requireNonNullElse(keepFor, Change.Trash.USUAL_TIME);
+    return ChangeRunner.run(
+        context,
+        systemOf(refs),
+        names -> {
+          var volumes = resolveAll(names, refs, false);
+          var changes = each(volumes, uuid -> new Change.Trash(uuid, time), " is in the trash");
+          for (var volume : volumes) {
+            changes =
+                changes.hinting(
+                    hint(RemedyAction.RESTORE_FROM_TRASH, "to get it back:        ", names, volume),
+                    hint(RemedyAction.PURGE_FROM_TRASH, "to free its space now: ", names, volume));
+          }
+          return changes;
+        });
+  }
+
+  /// Deletes volumes of one system permanently, after confirmation. Nothing is changed unless all
+  /// are found.
+  public ChangeReport delete(List<VolumeRef> refs) throws StorageFailure, IOException {
+    boolean prompts = context.requester().prompts();
+    return ChangeRunner.run(
+        context,
+        systemOf(refs),
+        names -> each(resolveAll(names, refs, prompts), Change.Delete::new, " deleted"));
+  }
+
+  /// Takes a volume out of the trash, under its former name.
+  public ChangeReport restore(Address address) throws StorageFailure, IOException {
+    return ChangeRunner.run(
+        context,
+        address.system(),
+        names -> {
+          var volume = names.trashed(address.path());
+          return ChangeSet.of(new Change.RestoreFromTrash(volume.uuid()))
+              .saying("'%s' is back".formatted(formerName(volume)));
+        });
+  }
+
+  /// Deletes a volume in the trash permanently, after confirmation.
+  ///
+  /// @param early whether to do so before its retention time is over
+  public ChangeReport purge(Address address, boolean early) throws StorageFailure, IOException {
+    return ChangeRunner.run(
+        context,
+        address.system(),
+        names -> purging(names.inventory(), List.of(names.trashed(address.path())), early));
+  }
+
+  /// Empties the trash after one confirmation. The report has no results if it is empty already.
+  public ChangeReport purgeAll(String system) throws StorageFailure, IOException {
+    var inventory = context.read(system, (_, names) -> names.inventory());
+    var trash = inventory.volumes().stream().filter(NameResolver::isTrashed).toList();
+    var loss = "all in the trash is lost for good: " + listed(trash);
+    return trash.isEmpty()
+        ? new ChangeReport(List.of())
+        : ChangeRunner.run(context, system, _ -> purging(inventory, trash, true).losing(loss));
+  }
+
+  private static String systemOf(List<VolumeRef> refs) throws StorageException {
+    var first = refs.getFirst();
+    for (var ref : refs) {
+      if (!ref.system().equals(first.system())) {
+        throw new StorageException.InvalidArgument(
+            "'%s' and '%s' name different systems; delete them one by one"
+                .formatted(first.address(), ref.address()));
+      }
+    }
+    return first.system();
+  }
+
+  private Set<Volume> resolveAll(NameResolver names, List<VolumeRef> refs, boolean prompts)
+      throws StorageFailure, IOException {
+    var volumes = new LinkedHashSet<Volume>();
+    for (var ref : refs) {
+      var volume = resolve(names, ref);
+      ref.requireShown(names, volume, prompts);
+      volumes.add(volume);
+    }
+    return volumes;
+  }
+
+  private Volume resolve(NameResolver names, VolumeRef ref) throws StorageFailure, IOException {
+    try {
+      return ref.resolve(names);
+    } catch (StorageFailure.NotFound failure) {
+      if (ref.kind() != VolumeRef.Kind.BY_SYNTAX
+          || !names.isVolumeOrSnapshot(ref.address().path())) {
+        throw failure;
+      }
+      throw new StorageFailure.NotFound(
+          failure.getMessage(),
+          RemedyAction.TRASH_SNAPSHOT
+              .of(ref.address())
+              .withOptions(context.commandOptions())
+              .withInstruction("delete it with: {command}"));
+    }
+  }
+
+  private static ChangeSet each(
+      Set<Volume> volumes, Function<String, Change> ofUuid, String result) {
+    return ChangeSet.of(volumes.stream().map(Volume::uuid).map(ofUuid).toList())
+        .saying(
+            volumes.stream()
+                .map(volume -> VolumeService.describe(volume) + result)
+                .collect(Collectors.joining(", ")));
+  }
+
+  /// Names the volume by its UUID if the trash already has one of its name.
+  private Remedy hint(RemedyAction action, String label, NameResolver names, Volume volume)
+      throws IOException {
+    var address = names.address(volume);
+    if (names.isInTrash(address.path())) {
+      address = new Address(address.system(), volume.uuid());
+    }
+    return action
+        .of(address)
+        .withOptions(context.commandOptions())
+        .withInstruction(label + Remedy.COMMAND);
+  }
+
+  private static ChangeSet purging(Inventory inventory, List<Volume> volumes, boolean early) {
+    var changes = new ArrayList<Change>();
+    for (var volume : volumes) {
+      boolean isEarly =
+          early
+              && OwnTags.trashedUntilIn(volume.tags())
+                  .map(inventory.takenAt()::isBefore)
+                  .orElse(true);
+      changes.add(
+          isEarly ? new Change.Delete(volume.uuid(), true) : new Change.Purge(volume.uuid()));
+    }
+    return ChangeSet.of(changes).saying(listed(volumes) + " purged");
+  }
+
+  private static String listed(List<Volume> volumes) {
+    return volumes.stream()
+        .map(TrashService::formerName)
+        .collect(Collectors.joining("', '", "'", "'"));
+  }
+
+  private static String formerName(Volume volume) {
+    return OwnTags.trashedNameIn(volume.tags()).orElseThrow();
+  }
+}

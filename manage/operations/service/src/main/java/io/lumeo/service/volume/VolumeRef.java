@@ -1,0 +1,62 @@
+package io.lumeo.service.volume;
+
+import io.lumeo.storage.Address;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.SnapshotSelector;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+
+/// The address of a volume or snapshot, and which of the two it may name.
+public record VolumeRef(Address address, Kind kind) {
+  /// What an address may name.
+  public enum Kind {
+    VOLUME,
+    SNAPSHOT,
+    ANY,
+    /// A snapshot if the address has an `@`, otherwise a volume.
+    BY_SYNTAX
+  }
+
+  public static VolumeRef volume(Address address) {
+    return new VolumeRef(address, Kind.VOLUME);
+  }
+
+  public static VolumeRef snapshot(Address address) {
+    return new VolumeRef(address, Kind.SNAPSHOT);
+  }
+
+  public static VolumeRef any(Address address) {
+    return new VolumeRef(address, Kind.ANY);
+  }
+
+  public static VolumeRef bySyntax(Address address) {
+    return new VolumeRef(address, Kind.BY_SYNTAX);
+  }
+
+  public String system() {
+    return address.system();
+  }
+
+  /// @throws StorageFailure.NotFound if the inventory has nothing of this name and kind
+  public Volume resolve(NameResolver names) throws StorageFailure {
+    var path = address.path();
+    return switch (kind) {
+      case VOLUME -> names.volume(path);
+      case SNAPSHOT -> names.snapshot(path);
+      case ANY -> names.volumeOrSnapshot(path);
+      case BY_SYNTAX -> path.contains("@") ? names.snapshot(path) : names.volume(path);
+    };
+  }
+
+  /// Refuses to harm a snapshot that was found by a time, unless a question will show which it is.
+  /// Snapshots are often named after days, and a script that runs twice must not hit another one.
+  public void requireShown(NameResolver names, Volume found, boolean asks) throws StorageFailure {
+    int at = address.path().lastIndexOf('@');
+    var word = address.path().substring(at + 1);
+    if (!asks && at >= 0 && SnapshotSelector.isTime(word) && !word.equals(found.name())) {
+      throw new StorageFailure.NotFound(
+          "no snapshot is called %s, and none is changed by its time without a question; if you mean %s, write that"
+              .formatted(address.quoted(), names.address(found).quoted()));
+    }
+  }
+}

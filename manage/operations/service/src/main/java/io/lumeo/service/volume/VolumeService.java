@@ -1,0 +1,206 @@
+package io.lumeo.service.volume;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.problem.Remedy;
+import io.lumeo.service.ChangeReport;
+import io.lumeo.service.ServiceContext;
+import io.lumeo.service.change.ChangeRunner;
+import io.lumeo.service.change.ChangeSet;
+import io.lumeo.service.pool.PoolService;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Change.Maintenance;
+import io.lumeo.storage.Change.WithFileSystem;
+import io.lumeo.storage.IncompleteCopies;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.SpaceExplanation;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Creates and changes volumes. Methods that take a [VolumeRef] also apply to snapshots.
+public record VolumeService(ServiceContext context) {
+  public ChangeReport create(NewVolume wanted) throws StorageFailure, IOException {
+    return ChangeRunner.run(
+        context,
+        wanted.pool().system(),
+        names -> {
+          var pool = PoolService.find(names, wanted.pool().path(), _ -> true);
+          var change =
+              new Change.CreateVolume(
+                  pool.uuid(),
+                  wanted.name(),
+                  wanted.sizeBytes(),
+                  new TreeSet<>(wanted.tags()),
+                  wanted.keyFile(),
+                  wanted.quotaBytes(),
+                  wanted.externalOrigin(),
+                  wanted.options());
+          return ChangeSet.of(change)
+              .saying(
+                  "volume '%s' of %s created"
+                      .formatted(wanted.name(), Words.flooredBytes(wanted.sizeBytes())));
+        });
+  }
+
+  public ChangeReport createClone(NewClone wanted) throws StorageFailure, IOException {
+    return change(
+        VolumeRef.any(wanted.origin()),
+        (names, source) -> {
+          if (source.tags().contains(OwnTags.DIVERGED)) {
+            context.warn(
+                "%s is a copy that differs from its source snapshot"
+                    .formatted(names.address(source)));
+          }
+          var change =
+              new Change.CreateClone(
+                  source.uuid(),
+                  wanted.name(),
+                  wanted.active(),
+                  new TreeSet<>(wanted.tags()),
+                  wanted.quotaBytes(),
+                  wanted.options());
+          return ChangeSet.of(change)
+              .saying("'%s' is a clone of '%s'".formatted(wanted.name(), source.name()));
+        });
+  }
+
+  public ChangeReport rename(VolumeRef ref, String newName) throws StorageFailure, IOException {
+    return change(
+        ref,
+        (names, volume) -> {
+          ref.requireShown(names, volume, false);
+          return ChangeSet.of(new Change.Rename(volume.uuid(), newName))
+              .saying("%s is called '%s' now".formatted(describe(volume), newName));
+        });
+  }
+
+  /// Changes the tags, the quota, or both. At least one must be given.
+  ///
+  /// @param quotaBytes 0 for no limit
+  public ChangeReport set(VolumeRef ref, @Nullable TagEdit tags, @Nullable Long quotaBytes)
+      throws StorageFailure, IOException {
+    return change(ref, (_, volume) -> setting(volume, tags, quotaBytes));
+  }
+
+  /// Resizes a volume, or the store of a classic snapshot that is referred to as a snapshot.
+  /// Shrinking needs confirmation.
+  public ChangeReport resize(VolumeRef ref, Resize wanted) throws StorageFailure, IOException {
+    return change(ref, (_, volume) -> resizing(ref, IncompleteCopies.check(volume), wanted));
+  }
+
+  /// Returns unused blocks to the pool.
+  public ChangeReport trim(VolumeRef ref) throws StorageFailure, IOException {
+    return change(ref, (_, volume) -> ChangeSet.of(new Change.Trim(volume.uuid())));
+  }
+
+  /// Creates or removes the block device of a volume.
+  public ChangeReport activate(VolumeRef ref, boolean active) throws StorageFailure, IOException {
+    return changeComplete(ref, uuid -> new Change.Activate(uuid, active));
+  }
+
+  /// Lets a volume be activated with its volume group.
+  public ChangeReport autoActivate(VolumeRef ref) throws StorageFailure, IOException {
+    return changeComplete(ref, uuid -> new Change.Maintain(uuid, Maintenance.AUTOACTIVATE));
+  }
+
+  /// Opens an encrypted volume.
+  ///
+  /// @param keyFile on the host; null for the one used last
+  public ChangeReport unlock(VolumeRef ref, @Nullable String keyFile)
+      throws StorageFailure, IOException {
+    return changeComplete(ref, uuid -> new Change.Unlock(uuid, keyFile));
+  }
+
+  public ChangeReport lock(VolumeRef ref) throws StorageFailure, IOException {
+    return changeComplete(ref, Change.Lock::new);
+  }
+
+  /// Explains the space that a volume uses.
+  public SpaceExplanation explain(VolumeRef ref) throws StorageFailure, IOException {
+    return context.read(ref.system(), (system, names) -> system.explain(ref.resolve(names).uuid()));
+  }
+
+  private interface Builder {
+    ChangeSet build(NameResolver names, Volume volume) throws StorageFailure, IOException;
+  }
+
+  private ChangeReport change(VolumeRef ref, Builder builder) throws StorageFailure, IOException {
+    return ChangeRunner.run(
+        context, ref.system(), names -> builder.build(names, ref.resolve(names)));
+  }
+
+  private ChangeReport changeComplete(VolumeRef ref, Function<String, Change> ofUuid)
+      throws StorageFailure, IOException {
+    return change(
+        ref, (_, volume) -> ChangeSet.of(ofUuid.apply(IncompleteCopies.check(volume).uuid())));
+  }
+
+  private static ChangeSet setting(
+      Volume volume, @Nullable TagEdit tags, @Nullable Long quotaBytes) {
+    var changes = new ArrayList<Change>();
+    long limit = Objects.requireNonNullElse(volume.attributes().quotaBytes(), 0L);
+    if (quotaBytes != null) {
+      limit = quotaBytes;
+      changes.add(new Change.SetQuota(volume.uuid(), limit));
+    }
+    var after = new TreeSet<>(volume.tags());
+    if (tags != null) {
+      var tagging = tags.applyTo(volume);
+      changes.add(tagging);
+      after.removeAll(tagging.remove());
+      after.addAll(tagging.add());
+    }
+    var quota = limit == 0 ? "no quota" : "a quota of " + Words.flooredBytes(limit);
+    return ChangeSet.of(changes)
+        .saying(
+            "volume '%s' has %s and %s".formatted(volume.name(), OwnTags.inWords(after), quota));
+  }
+
+  private static ChangeSet resizing(VolumeRef ref, Volume volume, Resize wanted)
+      throws StorageException {
+    var uuid = volume.uuid();
+    if (wanted.size() == null) {
+      return ChangeSet.of(new Change.GrowFileSystem(uuid));
+    }
+    long bytes = wanted.size().applyTo(volume.sizeBytes());
+    var later = volume.open() ? "; who has it open sees that when it is opened anew" : "";
+    var summary =
+        "volume '%s' has %s now%s".formatted(volume.name(), Words.flooredBytes(bytes), later);
+    if (wanted.direction() == Resize.Direction.SHRINK
+        || (wanted.direction() == Resize.Direction.EITHER && bytes < volume.sizeBytes())) {
+      return ChangeSet.of(new Change.ShrinkVolume(uuid, bytes)).saying(summary);
+    }
+    if (ref.kind() == VolumeRef.Kind.SNAPSHOT && volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {
+      return ChangeSet.of(new Change.ExtendSnapshotStore(uuid, bytes));
+    }
+    var grow = wanted.growFileSystem();
+    if (wanted.resume()
+        && bytes == volume.sizeBytes()
+        && (grow == null ? volume.path() != null : grow)) {
+      return ChangeSet.of(new Change.GrowFileSystem(uuid));
+    }
+    var fileSystem =
+        grow == null
+            ? WithFileSystem.GROW_IF_SEEN
+            : grow ? WithFileSystem.GROW : WithFileSystem.LEAVE;
+    var changes = ChangeSet.of(new Change.ExtendVolume(uuid, bytes, fileSystem)).saying(summary);
+    var data = volume.data();
+    boolean mayHideFileSystem = volume.fileSystem() == null && data != null && data.usedBytes() > 0;
+    return bytes > volume.sizeBytes() && grow == null && mayHideFileSystem
+        ? changes.hinting(
+            Remedy.manual(
+                "a file system on it keeps its size; grow that too, with resize2fs or xfs_growfs"))
+        : changes;
+  }
+
+  static String describe(Volume volume) {
+    return "%s '%s'".formatted(volume.isSnapshot() ? "snapshot" : "volume", volume.name());
+  }
+}

@@ -1,0 +1,112 @@
+package io.lumeo.service;
+
+import io.lumeo.service.local.LocalContext;
+import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.service.local.SystemSelector;
+import io.lumeo.service.snapshot.NewSnapshot;
+import io.lumeo.service.snapshot.SnapshotService;
+import io.lumeo.service.volume.NewVolume;
+import io.lumeo.service.volume.VolumeService;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.StorageDriver;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.testing.MemorySystem;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Calls services as a plug-in would, on two configured systems in memory, `a` and `b`. Each has
+/// the thin pool `vg/thin`.
+public abstract class ServiceFixture implements Requester {
+  protected static final long MIB = 1 << 20;
+  private static final Map<Path, MemorySystem> SYSTEMS = new ConcurrentHashMap<>();
+
+  @TempDir protected Path directory;
+  protected final List<String> confirmations = new ArrayList<>();
+  protected boolean isDryRun;
+  protected boolean declines;
+  protected LocalContext context;
+
+  /// Registered in `META-INF/services`.
+  public static final class MemoryDriver implements StorageDriver {
+    @Override
+    public String kind() {
+      return "memory";
+    }
+
+    @Override
+    public StorageSystem open(
+        String name, Map<String, String> options, Path state, InstantSource clock) {
+      return SYSTEMS.computeIfAbsent(
+          state.resolve(name),
+          _ ->
+              new MemorySystem(name, clock)
+                  .group("vg", 4096 * MIB)
+                  .thinPool("vg", "thin", 1024 * MIB, 64 * MIB));
+    }
+  }
+
+  @BeforeEach
+  protected void configure() throws StorageFailure, IOException {
+    var file = directory.resolve("lumeo.yaml");
+    Files.writeString(
+        file,
+        """
+        state: %1$s/state
+        audit: {file: %1$s/audit.jsonl}
+        hosts: [{name: a, kind: memory}, {name: b, kind: memory}]
+        """
+            .formatted(directory));
+    var real = ProcessEnvironment.real();
+    var environment =
+        new ProcessEnvironment(
+            _ -> Optional.empty(), file, directory, real.connections(), real.time(), real.random());
+    context = new LocalContext(environment, SystemSelector.DEFAULT, this);
+    create("db");
+  }
+
+  @Override
+  public boolean dryRun() {
+    return isDryRun;
+  }
+
+  @Override
+  public boolean confirm(String loss) throws IOException {
+    confirmations.add(loss);
+    if (declines) {
+      throw new Declined();
+    }
+    return true;
+  }
+
+  protected static Address at(String path) {
+    return new Address("a", path);
+  }
+
+  protected ChangeReport create(String name) throws StorageFailure, IOException {
+    return new VolumeService(context)
+        .create(
+            new NewVolume(
+                at("vg/thin"), name, 64 * MIB, List.of(), null, null, null, new TreeMap<>()));
+  }
+
+  protected void snapshot(String name) throws StorageFailure, IOException {
+    new SnapshotService(context)
+        .create("a", List.of(new NewSnapshot("db", name, null, true, true, List.of())));
+  }
+
+  protected NameResolver names(String system) throws StorageFailure, IOException {
+    return context.read(system, (_, names) -> names);
+  }
+}

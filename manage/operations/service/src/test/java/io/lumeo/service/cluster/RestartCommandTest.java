@@ -1,0 +1,34 @@
+package io.lumeo.service.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.cluster.driver.RollingUpgrade.Step;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.Timeouts;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class RestartCommandTest {
+  private final RestartCommand command =
+      new RestartCommand(List.of("ssh", "{address}", "{role}@{node}"), Timeouts.HANG);
+
+  @Test
+  void theAddressComesWithoutItsPort() throws StorageFailure {
+    assertThat(command.wordsFor(at("db-1.example.org:10001")))
+        .containsExactly("ssh", "db-1.example.org", "datanode@d1");
+    assertThat(command.wordsFor(at("[fd00::1]:10001"))).contains("fd00::1");
+  }
+
+  @Test
+  void aNodeCannotSmuggleAnOptionOrACommandInItsAddress() {
+    for (var address : List.of("-oProxyCommand=x:1", "a;reboot:1", "$(id):1", "a b:1")) {
+      assertThatThrownBy(() -> command.wordsFor(at(address))).hasMessageContaining("not safe");
+    }
+  }
+
+  private static Step at(String address) {
+    return new Step("d1", Peer.Role.DATANODE, address, "0.1.0 (protocol 1.1)");
+  }
+}

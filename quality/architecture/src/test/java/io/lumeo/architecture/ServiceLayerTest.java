@@ -1,0 +1,91 @@
+package io.lumeo.architecture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaAccess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/// The CLI and the REST resources parse, call a service, and render (docs/design/service-layer.md).
+class ServiceLayerTest {
+  private static final String FRONT_ENDS = "io.lumeo.(cli|rest.operations)[.].*";
+
+  @Test
+  void frontEndsNeverBuildAChange() {
+    assertOnlyServicesCall(call ->
+        call.getName().equals("<init>")
+            && call.getTargetOwner().isAssignableTo("io.lumeo.storage.Change"));
+  }
+
+  @Test
+  void frontEndsNeverCallAStorageSystem() {
+    assertOnlyServicesCall(
+        call -> call.getTargetOwner().isAssignableTo("io.lumeo.storage.StorageSystem"));
+  }
+
+  @Test
+  void frontEndsNeverUseThePipelineOrStartARun() {
+    assertOnlyServicesCall(
+        classes(
+            "Change(Service|Request|Runner|Recorder)|(?!Next)\\w+Run|RunNow|Migrator|SnapshotOperations|\\w*Agent|Watch|OnDemandMonitoring|Doctor|Tuner"));
+  }
+
+  @Test
+  void frontEndsNeverOpenAStore() {
+    assertOnlyServicesCall(
+        classes(
+            "\\w+Store|\\w+History|Database|AuditLog|Samples|AgentState|PolicyEditor|Configuration(File|Folder)"));
+  }
+
+  @Test
+  void frontEndsNeverOpenASystem() {
+    assertOnlyServicesCall(
+        classes(
+                "SystemLocator|LocatedSystem|ConfiguredHosts|HostSetup|ServerClient|Workspace|(Local|Service)Context")
+            .and(call -> !call.getName().equals("<init>")));
+  }
+
+  @Test
+  void frontEndsUseOnlyValuesOfDriversAndEngines() {
+    assertOnlyServicesCall(call -> {
+      var owner = call.getTargetOwner();
+      return owner
+              .getName()
+              .matches(
+                  "io.lumeo.(thin|pools|lvm|ceph|cluster|buckets|copies|s3|fuse|nbd|commands)[.].*")
+          && !owner.isRecord()
+          && !owner.isEnum();
+    });
+  }
+
+  @Test
+  void theCliRequiresOnlyTheServiceModule() throws IOException {
+    var descriptor =
+        Files.readAllLines(Production.ROOT.resolve("access/cli/src/main/java/module-info.java"));
+    assertThat(descriptor)
+        .filteredOn(line -> line.matches(" *requires.* io.lumeo.*"))
+        .containsExactly("  requires transitive io.lumeo.service;");
+  }
+
+  private static Predicate<JavaAccess<?>> classes(String simpleNames) {
+    return call ->
+        call.getTargetOwner().getName().matches("io\\.lumeo\\..*\\.(" + simpleNames + ")");
+  }
+
+  /// Also requires that the services make such calls, so that a rule cannot pass by matching
+  /// nothing.
+  private static void assertOnlyServicesCall(Predicate<JavaAccess<?>> rule) {
+    assertThat(callsFrom("io.lumeo.service[.].*").anyMatch(rule)).isTrue();
+    assertThat(callsFrom(FRONT_ENDS).filter(rule).map(JavaAccess::getDescription)).isEmpty();
+  }
+
+  private static Stream<JavaAccess<?>> callsFrom(String classNames) {
+    var origins =
+        Production.CLASSES.stream().filter(type -> type.getName().matches(classNames)).toList();
+    assertThat(origins).isNotEmpty();
+    return origins.stream().flatMap(type -> type.getCodeUnitAccessesFromSelf().stream());
+  }
+}

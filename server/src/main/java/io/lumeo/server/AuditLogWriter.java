@@ -1,0 +1,180 @@
+package io.lumeo.server;
+
+import io.lumeo.agent.PendingChange;
+import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
+import io.lumeo.http.Caller;
+import io.lumeo.rest.AuditEvent;
+import io.lumeo.rest.Auditor;
+import io.lumeo.rest.operations.CallRequester;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Writes HTTP requests to the audit record: who, from where, what, and the values before.
+///
+/// Refused requests cannot crowd out changes. On a full disk, and beyond a rate, they are only
+/// counted; a caller whose changes fail too often must wait, and does not get the second half of
+/// the reserve. The owner is never limited.
+///
+/// Safe for use by several threads.
+final class AuditLogWriter implements Auditor {
+  /// What has a history of its own, where secrets are masked.
+  private static final String TEXT = "text";
+
+  /// Of a path or a name that a caller has chosen.
+  private static final int LONGEST_TARGET = 300;
+
+  private static final int LONGEST_PROBLEM = 2000;
+
+  private final AuditLog audit;
+  private final InstantSource clock;
+
+  /// By actor: all strangers are one, so there are no more than accounts.
+  private final Map<String, RefusalRateLimit> refusals = new ConcurrentHashMap<>();
+
+  /// An auditor that writes to the record of the agent in the same process.
+  AuditLogWriter(AuditLog audit, InstantSource clock) {
+    this.audit = audit;
+    this.clock = clock;
+  }
+
+  @Override
+  public void admit(Caller caller, String verb) throws IOException {
+    var reserve = audit.reserve();
+    if (verb.equals(AuditEvent.LOG_IN) || verb.equals(AuditEvent.LOG_OUT)) {
+      if (!reserve.isHalfSpent()) {
+        reserve.release(); // who is to delete something must be able to log in
+      }
+      return;
+    }
+    if (isLimited(caller) && refusalsOf(caller).keepsFailing() && reserve.isHalfSpent()) {
+      throw new StorageException.OutOfSpace(
+          "%s, and the rest of the reserve is not for %s, whose last requests failed; free some space there, or ask as the owner, with 'lumeo' on that machine"
+              .formatted(reserve.shortage().orElse("the disk was full"), caller.name()));
+    }
+    requireUnderRate(caller);
+    if (verb.equals("plan.apply")) {
+      return; // it may delete or extend: ChangeService admits it by the verb of its change
+    }
+    try {
+      audit.admit(verb);
+    } catch (IOException e) {
+      throw notDone(e);
+    }
+  }
+
+  /// The owner could write to the disk anyway, and must always be able to delete and extend.
+  private static boolean isLimited(Caller caller) {
+    return caller.via() != Caller.Via.OWNER;
+  }
+
+  /// An intent cannot be left out of the record, so the change that needs it is refused.
+  private void requireUnderRate(Caller caller) throws StorageException {
+    if (isLimited(caller) && refusalsOf(caller).isOverRateAfterIntent(clock.instant())) {
+      throw new StorageException.Busy(
+          "too many changes of %s have failed; try again in a minute".formatted(caller.name()));
+    }
+  }
+
+  @Override
+  public Auditor.Ending begin(Caller caller, String verb, List<String> targets) throws IOException {
+    requireUnderRate(caller); // again: many may have been admitted before the first one failed
+    var intent =
+        AuditEntry.of(CallRequester.actor(caller), caller.from(), verb, AuditResult.DONE, "")
+            .about(bounded(targets), "");
+    try {
+      var pending = PendingChange.begin(audit, intent);
+      return deeds -> {
+        deeds.forEach(event -> refusalsOf(caller).countAfterIntent(event, clock.instant()));
+        pending.end(deeds.stream().map(event -> entry(event, "")).toList());
+      };
+    } catch (IOException e) {
+      throw notDone(e);
+    }
+  }
+
+  @Override
+  public void count(AuditEvent event) {
+    refusalsOf(event.caller()).countAfterIntent(event, clock.instant());
+  }
+
+  private StorageException notDone(IOException e) {
+    var message = "nothing was done: " + e.getMessage();
+    return audit.reserve().shortage().isPresent()
+        ? new StorageException.OutOfSpace(message)
+        : new StorageException.Failed(message);
+  }
+
+  @Override
+  public void saw(AuditEvent event) throws IOException {
+    if (event.outcome() == AuditEvent.Outcome.DONE) {
+      audit.append(entry(event, ""));
+      return;
+    }
+    var count = refusalsOf(event.caller());
+    var isOverRate = isLimited(event.caller()) && count.isOverRate(clock.instant());
+    count.count(event, clock.instant());
+    if (isOverRate || audit.reserve().shortage().isPresent()) {
+      count.omit();
+      return;
+    }
+    var omitted = count.takeOmitted();
+    audit.append(
+        entry(
+            event,
+            omitted == 0 ? "" : " (%d refusals before it were not recorded)".formatted(omitted)));
+  }
+
+  private RefusalRateLimit refusalsOf(Caller caller) {
+    return refusals.computeIfAbsent(CallRequester.actor(caller), _ -> new RefusalRateLimit());
+  }
+
+  private static AuditEntry entry(AuditEvent event, String remark) {
+    return AuditEntry.of(
+            CallRequester.actor(event.caller()),
+            event.caller().from(),
+            event.verb(),
+            result(event.outcome()),
+            cut(event.problem(), LONGEST_PROBLEM) + remark)
+        .about(bounded(List.of(event.object(), event.uuid())), "")
+        .ran(List.of(), event.took(), Optional.empty())
+        .changed(withoutText(event.before()), withoutText(event.after()));
+  }
+
+  private static List<String> bounded(List<String> targets) {
+    return targets.stream()
+        .filter(target -> !target.isEmpty())
+        .map(target -> cut(target, LONGEST_TARGET))
+        .toList();
+  }
+
+  /// At a blank: half a secret would not be recognised and masked.
+  private static String cut(String text, int longest) {
+    if (text.length() <= longest) {
+      return text;
+    }
+    return text.substring(0, text.lastIndexOf(' ', longest) + 1) + "…";
+  }
+
+  private static SortedMap<String, String> withoutText(Map<String, String> fields) {
+    var sorted = new TreeMap<>(fields);
+    sorted.remove(TEXT);
+    return sorted;
+  }
+
+  private static AuditResult result(AuditEvent.Outcome outcome) {
+    return switch (outcome) {
+      case DONE -> AuditResult.DONE;
+      case REFUSED -> AuditResult.REFUSED;
+      case FAILED -> AuditResult.FAILED;
+    };
+  }
+}

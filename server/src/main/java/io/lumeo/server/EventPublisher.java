@@ -1,0 +1,268 @@
+package io.lumeo.server;
+
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.InstrumentedCommands.Prefetch;
+import io.lumeo.agent.Monitoring;
+import io.lumeo.agent.PeriodicJob;
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.watch.Watch;
+import io.lumeo.alerts.StatusBoard;
+import io.lumeo.audit.AuditQuery;
+import io.lumeo.audit.AuditRecord;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.policies.GrowthTarget;
+import io.lumeo.pools.OpenPool;
+import io.lumeo.pools.PoolView;
+import io.lumeo.rest.Events;
+import io.lumeo.rest.Tasks;
+import io.lumeo.rest.operations.AlertResources.AlertView;
+import io.lumeo.rest.operations.RecordResources.AuditView;
+import io.lumeo.rest.operations.SystemView;
+import io.lumeo.rest.operations.VolumeView;
+import io.lumeo.service.server.Member;
+import io.lumeo.storage.CommandTarget;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Publishes events, so that a change is told the same way whoever has made it. Each poll of the
+/// agent tells of its system and of the volumes that differ; every change is followed by a poll.
+/// Once a second it tells what is new in the record, among the alerts and in the served pool, and
+/// ends the tasks whose plans an earlier process had begun.
+final class EventPublisher implements Monitoring {
+  private final Watch watch;
+  private final Events events;
+  private final Scan scan;
+  private final Predicate<HostSettings> isServed;
+
+  /// The volumes of the last poll, by system and uuid. The polls of one system are in order.
+  private final Map<String, Map<String, Version>> volumes = new ConcurrentHashMap<>();
+
+  /// A volume's settable fields; a change in usage is no event.
+  private record Version(String name, long sizeBytes, int tags, @Nullable Long quotaBytes) {}
+
+  /// A volume that was deleted or went to the trash.
+  private record Gone(String system, String uuid, String name, boolean gone) {}
+
+  /// @param pool that this process has open
+  /// @param isServed whether a host is that pool
+  /// @throws IOException if that does not say how it is
+  EventPublisher(
+      Watch watch,
+      AgentState state,
+      Events events,
+      Tasks tasks,
+      Optional<OpenPool> pool,
+      Predicate<HostSettings> isServed)
+      throws IOException {
+    this.isServed = isServed;
+    this.watch = watch;
+    this.events = events;
+    this.scan = new Scan(state, tasks, pool);
+  }
+
+  @Override
+  public void look(PollResult look) {
+    watch.look(look);
+    var statuses = watch.statuses();
+    var settings = look.host().settings();
+    var member =
+        new Member(settings, Optional.of(look), look::host, true, () -> {}, watch.commandOptions());
+    if (look instanceof PollResult.Seen seen) {
+      publishVolumes(seen.inventory(), statuses, member.commandTarget());
+    }
+    events.publish(Events.Type.SYSTEM, SystemView.of(member, statuses, isServed.test(settings)));
+  }
+
+  /// The first poll is no news.
+  private void publishVolumes(Inventory seen, StatusBoard statuses, CommandTarget commands) {
+    var live = seen.volumes().stream().filter(volume -> !NameResolver.isTrashed(volume)).toList();
+    var now = live.stream().collect(Collectors.toMap(Volume::uuid, EventPublisher::version));
+    var before = volumes.put(seen.system(), now);
+    if (before == null || before.equals(now)) {
+      return;
+    }
+    live.stream()
+        .filter(volume -> !version(volume).equals(before.get(volume.uuid())))
+        .map(VolumeView.in(seen, statuses, commands, Map.of()))
+        .forEach(view -> events.publish(Events.Type.VOLUME, view));
+    before.forEach((uuid, was) -> {
+      if (!now.containsKey(uuid)) {
+        events.publish(Events.Type.VOLUME, new Gone(seen.system(), uuid, was.name(), true));
+      }
+    });
+  }
+
+  private static Version version(Volume volume) {
+    return new Version(
+        volume.name(),
+        volume.sizeBytes(),
+        volume.tags().hashCode(),
+        volume.attributes().quotaBytes());
+  }
+
+  @Override
+  public Prefetch prefetch(HostSetup host, boolean anew) {
+    return watch.prefetch(host, anew);
+  }
+
+  @Override
+  public List<PeriodicJob> duties() {
+    var all = new ArrayList<>(watch.duties());
+    all.add(scan);
+    return all;
+  }
+
+  @Override
+  public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
+    return watch.fillBytesPerHour(system, uuid, target);
+  }
+
+  @Override
+  public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
+    return watch.timeToFull(system, uuid, target);
+  }
+
+  @Override
+  public OptionalLong changedBytesPerHour(String system, String uuid) {
+    return watch.changedBytesPerHour(system, uuid);
+  }
+
+  @Override
+  public void close() {
+    watch.close();
+  }
+
+  /// The scan that runs once a second.
+  ///
+  /// What existed before there were subscribers is not published; all later changes are, even
+  /// before the first scan. For one thread at a time.
+  private final class Scan implements PeriodicJob {
+    private static final Duration EVERY = Duration.ofSeconds(1);
+    private static final int MOST_LINES = 100;
+
+    private final AgentState state;
+    private final Tasks tasks;
+    private final Optional<OpenPool> pool;
+
+    private long told;
+    private Map<String, AlertView> alerts;
+    private @Nullable PoolView seen;
+
+    Scan(AgentState state, Tasks tasks, Optional<OpenPool> pool) throws IOException {
+      this.state = state;
+      this.tasks = tasks;
+      this.pool = pool;
+      this.told = lastLine();
+      this.alerts = alertsNow();
+      this.seen = pool.isPresent() ? pool.get().pool() : null;
+    }
+
+    @Override
+    public String name() {
+      return "events";
+    }
+
+    @Override
+    public Instant perform(Instant now) throws IOException {
+      record();
+      tasks.follow(this::ending);
+      alerts();
+      if (pool.isPresent()) {
+        var current = pool.get().pool();
+        if (!current.equals(seen)) {
+          events.publish(Events.Type.POOL, current);
+        }
+        seen = current;
+      }
+      return now.plus(EVERY);
+    }
+
+    /// The lines that are new, in their order.
+    private void record() {
+      var last = lastLine();
+      if (last > told) {
+        var count = (int) Math.min(MOST_LINES, last - told);
+        state.audit().find(AuditQuery.latest(count)).reversed().stream()
+            .filter(line -> line.sequence() > told)
+            .forEach(line -> events.publish(Events.Type.AUDIT, AuditView.of(line)));
+      }
+      told = last;
+    }
+
+    private long lastLine() {
+      var latest = state.audit().find(AuditQuery.latest(1));
+      return latest.isEmpty() ? 0 : latest.getFirst().sequence();
+    }
+
+    /// The outcome of a plan begun before this process. It stays unknown if the system is no longer
+    /// managed.
+    private Optional<Tasks.Ending> ending(String plan) {
+      var isOpen =
+          state.configuration().get().hosts().stream()
+              .flatMap(host -> state.recorder().open(host.name()).stream())
+              .anyMatch(open -> open.plan().equals(plan));
+      if (isOpen) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          state
+              .recorder()
+              .endOf(plan)
+              .map(line ->
+                  new Tasks.Ending(
+                      line.entry().result() == AuditResult.DONE || isDelayed(line),
+                      line.entry().reason()))
+              .orElseGet(() -> new Tasks.Ending(false, "nothing of it had been done")));
+    }
+
+    private static boolean isDelayed(AuditRecord line) {
+      return Outcome.Result.DELAYED.name().equals(line.entry().after().get("result"));
+    }
+
+    /// Those whose state, severity or remedy changed. A new value is no event.
+    private void alerts() {
+      var now = alertsNow();
+      now.forEach((id, alert) -> {
+        if (!isSame(alerts.get(id), alert)) {
+          events.publish(Events.Type.ALERT, alert);
+        }
+      });
+      alerts.keySet().stream()
+          .filter(id -> !now.containsKey(id))
+          .forEach(id -> events.publishGone(Events.Type.ALERT, id));
+      alerts = now;
+    }
+
+    private Map<String, AlertView> alertsNow() {
+      return watch.alerts().stream()
+          .map(known -> AlertView.of(known, watch.commandOptions()))
+          .collect(Collectors.toMap(AlertView::id, alert -> alert));
+    }
+
+    private static boolean isSame(@Nullable AlertView before, AlertView now) {
+      return before != null
+          && before.state() == now.state()
+          && before.severity() == now.severity()
+          && before.status() == now.status()
+          && before.remedies().equals(now.remedies())
+          && Objects.equals(before.silencedBy(), now.silencedBy());
+    }
+  }
+}

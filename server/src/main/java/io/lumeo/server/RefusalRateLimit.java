@@ -1,0 +1,75 @@
+package io.lumeo.server;
+
+import io.lumeo.audit.AuditLog;
+import io.lumeo.rest.AuditEvent;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+
+/// Rate-limits each caller's refused and failed requests. Safe for use by several threads.
+final class RefusalRateLimit {
+  private static final int MOST_PER_MINUTE = 100;
+  private static final int MOST_IN_A_ROW = 3;
+
+  private Instant minute = Instant.EPOCH;
+  private long inMinute;
+  private long intentsInMinute;
+  private long inARow;
+  private long omitted;
+
+  /// Only what may use the reserve counts for [#keepsFailing]: a full disk refuses all else, and
+  /// that must not keep the caller from making room.
+  synchronized void count(AuditEvent event, Instant now) {
+    if (event.outcome() == AuditEvent.Outcome.DONE) {
+      inARow = 0;
+    } else {
+      if (AuditLog.mayUseReserve(event.verb())) {
+        inARow++;
+      }
+      advanceTo(now);
+      inMinute++;
+    }
+  }
+
+  /// Counts one that had an intent, and so took two records.
+  synchronized void countAfterIntent(AuditEvent event, Instant now) {
+    count(event, now);
+    if (event.outcome() != AuditEvent.Outcome.DONE) {
+      intentsInMinute++;
+    }
+  }
+
+  synchronized boolean isOverRate(Instant now) {
+    advanceTo(now);
+    return inMinute >= MOST_PER_MINUTE;
+  }
+
+  synchronized boolean isOverRateAfterIntent(Instant now) {
+    advanceTo(now);
+    return intentsInMinute >= MOST_PER_MINUTE;
+  }
+
+  private void advanceTo(Instant now) {
+    var current = now.truncatedTo(ChronoUnit.MINUTES);
+    if (!current.equals(minute)) {
+      minute = current;
+      inMinute = 0;
+      intentsInMinute = 0;
+    }
+  }
+
+  synchronized boolean keepsFailing() {
+    return inARow >= MOST_IN_A_ROW;
+  }
+
+  /// Counts one that was left out of the record.
+  synchronized void omit() {
+    omitted++;
+  }
+
+  /// How many were left out since this was last asked.
+  synchronized long takeOmitted() {
+    var taken = omitted;
+    omitted = 0;
+    return taken;
+  }
+}
