@@ -1,6 +1,7 @@
 package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.RunningServer;
@@ -13,6 +14,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -152,7 +154,9 @@ class SilentServerTest {
               try (var probe = listening.accept()) {
                 readRequest(probe);
               }
-              unanswered.getInputStream().readAllBytes();
+              // The client aborts the connection when it gives up.
+              assertThatThrownBy(unanswered.getInputStream()::readAllBytes)
+                  .isInstanceOf(SocketException.class);
             }
           });
 

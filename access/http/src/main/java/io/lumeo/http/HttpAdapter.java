@@ -4,6 +4,8 @@ import io.helidon.common.buffers.DataReader;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.HeaderValues;
 import io.helidon.http.Headers;
+import io.helidon.http.HttpLogConfig;
+import io.helidon.http.HttpPrologue;
 import io.helidon.http.Status;
 import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.ConnectionContext;
@@ -11,6 +13,7 @@ import io.helidon.webserver.http.RoutingResponse;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
 import io.helidon.webserver.http1.Http1ConnectionListener;
+import io.helidon.webserver.http1.Http1LoggingConnectionListener;
 import io.lumeo.problem.ProblemSource;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -28,10 +31,21 @@ record HttpAdapter(HttpServer.Handler handler, Proxies proxies, ConnectionLimits
   /// A connection has its own thread, and Helidon shows its reader only to listeners.
   private static final ThreadLocal<DataReader> READER = new ThreadLocal<>();
 
+  /// Also calls the debug log that it displaces. With two listeners, Helidon tells neither the
+  /// headers.
   static final Http1ConnectionListener LISTENER =
       new Http1ConnectionListener() {
+        private final Http1ConnectionListener log =
+            Http1LoggingConnectionListener.create(HttpLogConfig.create(), "recv");
+
+        @Override
+        public void prologue(ConnectionContext context, HttpPrologue prologue) {
+          log.prologue(context, prologue);
+        }
+
         @Override
         public void headers(ConnectionContext context, Headers headers) {
+          log.headers(context, headers);
           READER.set(context.dataReader());
         }
       };

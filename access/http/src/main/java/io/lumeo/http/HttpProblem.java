@@ -6,7 +6,8 @@ import io.lumeo.problem.ProblemSource;
 import java.io.IOException;
 
 /// A failure of a request, which is sent as an [ErrorResponse].
-public final class HttpProblem extends IOException implements ProblemSource {
+public sealed class HttpProblem extends IOException implements ProblemSource
+    permits ReceivedBody.TruncatedException {
   private static final long serialVersionUID = 1;
 
   private final transient Problem problem;

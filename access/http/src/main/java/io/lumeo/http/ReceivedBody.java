@@ -34,7 +34,7 @@ public final class ReceivedBody extends InputStream implements Call.Body {
   private final Exchange exchange;
   private final boolean chunked;
   private @Nullable InputStream stream;
-  private boolean failed;
+  private @Nullable HttpProblem failure;
   private int longestBytes = LONGEST_BYTES;
   private byte @Nullable [] whole;
 
@@ -97,8 +97,8 @@ public final class ReceivedBody extends InputStream implements Call.Body {
     if (mostBytes == 0) {
       return 0;
     }
-    if (failed) {
-      throw truncated();
+    if (failure != null) {
+      throw failure;
     }
     if (ended) {
       return -1;
@@ -107,12 +107,13 @@ public final class ReceivedBody extends InputStream implements Call.Body {
       return exchange.counted(() -> receive(bytes, from, Math.min(mostBytes, SLICE_BYTES)));
     } catch (IOException | RuntimeException e) {
       // The web server has many unchecked exceptions for a client that is gone or speaks no HTTP.
-      failed = true;
-      throw switch (e) {
-        case HttpProblem refusal -> refusal;
-        case RequestException known when known.status().code() == 413 -> tooLarge();
-        default -> (HttpProblem) truncated().initCause(e);
-      };
+      failure =
+          switch (e) {
+            case HttpProblem refusal -> refusal;
+            case RequestException known when known.status().code() == 413 -> tooLarge();
+            default -> new TruncatedException(e);
+          };
+      throw failure;
     }
   }
 
@@ -124,7 +125,7 @@ public final class ReceivedBody extends InputStream implements Call.Body {
       return true;
     }
     boolean waits = request.headers().contains(HeaderNames.EXPECT) && stream == null;
-    if (failed || waits || chunked || leftBytes > MAX_DISCARDED_BYTES) {
+    if (failure != null || waits || chunked || leftBytes > MAX_DISCARDED_BYTES) {
       return false;
     }
     try {
@@ -175,7 +176,13 @@ public final class ReceivedBody extends InputStream implements Call.Body {
         ProblemCode.TOO_LARGE, "the body is larger than " + longestBytes + " bytes");
   }
 
-  private static HttpProblem truncated() {
-    return new HttpProblem(ProblemCode.BAD_REQUEST, "the body is cut short or too slow");
+  /// The body has ended early, or has stalled.
+  public static final class TruncatedException extends HttpProblem {
+    private static final long serialVersionUID = 1;
+
+    TruncatedException(Exception cause) {
+      super(ProblemCode.BAD_REQUEST, "the body is cut short or too slow");
+      initCause(cause);
+    }
   }
 }

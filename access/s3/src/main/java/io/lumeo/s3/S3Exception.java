@@ -3,6 +3,8 @@ package io.lumeo.s3;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.http.HttpProblem;
+import io.lumeo.http.ReceivedBody;
+import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.util.Map;
 
@@ -77,6 +79,8 @@ final class S3Exception extends IOException {
   static S3Exception of(Exception failure) {
     return switch (failure) {
       case S3Exception refusal -> refusal;
+      case ReceivedBody.TruncatedException truncated ->
+          Code.INCOMPLETE_BODY.because(truncated.problem().detail());
       case HttpProblem malformed -> of(malformed);
       case StorageException.InvalidArgument invalid ->
           Code.INVALID_ARGUMENT.because(invalid.problem().detail());
@@ -87,11 +91,9 @@ final class S3Exception extends IOException {
 
   private static S3Exception of(HttpProblem malformed) {
     var code =
-        switch (malformed.problem().code()) {
-          case INVALID_ARGUMENT -> Code.INVALID_URI;
-          case BAD_REQUEST -> Code.INCOMPLETE_BODY;
-          default -> Code.INVALID_REQUEST;
-        };
+        malformed.problem().code() == ProblemCode.INVALID_ARGUMENT
+            ? Code.INVALID_URI
+            : Code.INVALID_REQUEST;
     return code.because(malformed.problem().detail());
   }
 
