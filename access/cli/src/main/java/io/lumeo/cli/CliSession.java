@@ -20,6 +20,8 @@ public record CliSession(ProcessEnvironment environment, Console console, StopSi
     return context(options, false);
   }
 
+  /// The context of a command that asks for confirmation.
+  ///
   /// @param yes whether `--yes` was given
   public LocalContext context(ConfigurationOptions options, boolean yes) {
     return context(options.selector(), options.output(), options.isDryRun(), yes);

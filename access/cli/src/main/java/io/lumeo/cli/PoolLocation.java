@@ -69,6 +69,8 @@ public class PoolLocation {
     return paths.areGiven() ? new PoolRef(paths) : new PoolRef(directory(), paths);
   }
 
+  /// These options as a selector.
+  ///
   /// @param configuration null for the default
   public SystemSelector selector(@Nullable Path configuration) {
     return new SystemSelector(

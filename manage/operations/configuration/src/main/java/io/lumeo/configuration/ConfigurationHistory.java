@@ -166,16 +166,6 @@ public final class ConfigurationHistory {
     return found.isEmpty() ? Optional.empty() : Optional.of(List.copyOf(found));
   }
 
-  /// What changed from one version to another, as `diff -u`, secrets masked; empty if one of them
-  /// does not exist.
-  public Optional<String> diff(int from, int to) {
-    return sources(from)
-        .flatMap(old ->
-            sources(to)
-                .map(now ->
-                    ConfigurationDiff.between("version " + from, old, "version " + to, now)));
-  }
-
   private static String hash(List<SourceText> sources) {
     var all = new StringBuilder();
     // A zero ends each part, so that no two lists of files give the same bytes.

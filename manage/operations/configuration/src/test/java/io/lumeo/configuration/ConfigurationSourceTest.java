@@ -107,7 +107,12 @@ class ConfigurationSourceTest {
             new ConfigurationHistory.Version(
                 2, START.plusSeconds(60), "bert\uFFFD[31m", "more hosts", second.version().hash()),
             new ConfigurationHistory.Version(1, START, "anna", "a test", first.hash()));
-    assertThat(history.diff(1, 2).orElseThrow())
+    assertThat(
+            ConfigurationDiff.between(
+                "version 1",
+                history.sources(1).orElseThrow(),
+                "version 2",
+                history.sources(2).orElseThrow()))
         .isEqualTo(
             """
             --- lumeo.yaml (version 1)
@@ -124,7 +129,7 @@ class ConfigurationSourceTest {
             @@ -0,0 +1,1 @@
             +hosts: [{name: b, kind: lvm}]
             """);
-    assertThat(history.diff(1, 7)).isEmpty();
+    assertThat(history.sources(7)).isEmpty();
     assertThat(ConfigurationHistory.view(database).versions()).hasSize(2);
   }
 

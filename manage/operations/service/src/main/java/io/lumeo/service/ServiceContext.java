@@ -26,7 +26,7 @@ import java.util.random.RandomGenerator;
 /// The caller of one request and its access to systems, state and configuration. A command or a
 /// plug-in uses a `LocalContext`, and a server a `ServerContext`. For one thread.
 ///
-/// A `system` parameter is the SYSTEM of an [Address]; the empty string is the default system.
+/// A `system` parameter is the SYSTEM of an address; the empty string is the default system.
 public interface ServiceContext {
   Requester requester();
 

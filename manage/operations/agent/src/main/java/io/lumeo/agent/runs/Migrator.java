@@ -197,13 +197,8 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
 
   /// Moves the volume for good, as [Cutover#finish] does, and removes the policy.
   ///
+  /// @param stages receives each stage as it begins
   /// @throws StorageFailure.Partial with the new address, if only the removal failed
-  public MovedVolume finish(Sides sides, Optional<Hook> stop, Duration patience)
-      throws StorageFailure, IOException, InterruptedException {
-    return finish(sides, stop, patience, _ -> {});
-  }
-
-  /// The same, and `stages` hears of each as it begins.
   public MovedVolume finish(
       Sides sides, Optional<Hook> stop, Duration patience, Consumer<Cutover.Stage> stages)
       throws StorageFailure, IOException, InterruptedException {

@@ -112,7 +112,7 @@ class MigratorTest implements Migrator.Site {
     beforeEachChange = this::assertAgentDoesNothing;
     beforeRemoval = this::assertAgentDoesNothing;
 
-    var moved = migrator().finish(sides, Optional.empty(), Duration.ZERO);
+    var moved = migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {});
 
     assertAgentDoesNothing();
     assertThat(near.holdsSame(home, far, moved.uuid())).isTrue();
@@ -156,9 +156,9 @@ class MigratorTest implements Migrator.Site {
             assertThatThrownBy(() -> RunNow.run(context, policy, near.contents()))
                 .hasMessageContaining("somebody is working on the migration");
 
-    migrator().finish(sides, Optional.empty(), Duration.ZERO);
+    migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {});
 
-    assertThatThrownBy(() -> migrator().finish(sides, Optional.empty(), Duration.ZERO))
+    assertThatThrownBy(() -> migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {}))
         .hasMessageContaining("is under way");
   }
 
@@ -170,7 +170,7 @@ class MigratorTest implements Migrator.Site {
     var id = sides.migration().id();
     beforeRemoval = () -> sources = sources.subList(0, 1); // the policy is out of reach
 
-    assertThatThrownBy(() -> migrator().finish(sides, Optional.empty(), Duration.ZERO))
+    assertThatThrownBy(() -> migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {}))
         .hasMessageContainingAll("it has moved to far:vg/home", id, "finish again");
 
     var back =
@@ -196,7 +196,7 @@ class MigratorTest implements Migrator.Site {
 
     assertThat(configuration.hosts()).hasSize(2).doesNotContain(sides.target().settings());
     assertThat(names(far)).hasSize(3); // the two that are kept, and the latest
-    assertThat(migrator().finish(sides, Optional.empty(), Duration.ZERO).volume())
+    assertThat(migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {}).volume())
         .isEqualTo("root@far:vg/home");
   }
 
@@ -205,7 +205,7 @@ class MigratorTest implements Migrator.Site {
     var sides = start(Optional.empty());
     isWritable = false;
 
-    assertThatThrownBy(() -> migrator().finish(sides, Optional.empty(), Duration.ZERO))
+    assertThatThrownBy(() -> migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {}))
         .hasMessage("not writable");
     assertThatThrownBy(() -> migrator().cancel(sides)).hasMessage("not writable");
 

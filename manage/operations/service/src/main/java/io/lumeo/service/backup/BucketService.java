@@ -40,6 +40,8 @@ public final class BucketService implements AutoCloseable {
   /// @param what their names
   public record Deleted(String what, Bucket.Freed freed) {}
 
+  /// Opens a bucket.
+  ///
   /// @param url `s3://BUCKET/PREFIX`
   public static BucketService open(LocalContext context, String url) throws StorageFailure {
     return new BucketService(

@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Takes the changes of one request through the [ChangeService], on the terms of its [Requester].
+/// Takes the changes of one request through the change pipeline, on the terms of its [Requester].
 public final class ChangeRunner {
   private final ServiceContext context;
   private final Requester requester;

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/// The pool of a folder as a [StorageSystem]: its server while one runs, else its files. That is
+/// The pool of a folder as a `StorageSystem`: its server while one runs, else its files. That is
 /// decided at each use, so a server may start and stop in between. Safe for use by several threads.
 public final class DirectoryPool extends ForwardingSystem {
   private final Path directory;

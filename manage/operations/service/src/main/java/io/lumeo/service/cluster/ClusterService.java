@@ -65,6 +65,8 @@ public record ClusterService(ChosenCluster cluster) {
         () -> cluster.administration().rebalance(running));
   }
 
+  /// Limits the rate of repair.
+  ///
   /// @param bytesPerSecond for each datanode; 0 for no limit
   public ClusterView limitRepair(long bytesPerSecond) throws StorageFailure, IOException {
     return cluster.change(

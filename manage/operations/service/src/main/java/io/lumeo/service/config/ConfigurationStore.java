@@ -22,6 +22,8 @@ public interface ConfigurationStore {
   /// The files as they are now, the main one first.
   List<SourceText> sources() throws IOException;
 
+  /// Parses sources as if they were these files.
+  ///
   /// @throws StorageException.InvalidArgument if the sources have errors
   Configuration parse(List<SourceText> sources) throws StorageException;
 

@@ -14,6 +14,8 @@ import java.util.function.Consumer;
 
 /// Runs the agent or the root helper in this process until it is stopped.
 public record DaemonService(LocalContext context) {
+  /// Runs the agent.
+  ///
   /// @param started receives the configuration file before the agent starts
   /// @throws StorageException.Busy if another agent has the state
   public void runAgent(Monitoring.Factory monitoring, Consumer<Path> started)
@@ -31,6 +33,8 @@ public record DaemonService(LocalContext context) {
     AgentProcess.run(file.path(), new ConfiguredHosts(environment).agentParts(monitoring));
   }
 
+  /// Runs the root helper.
+  ///
   /// @param users who may connect, besides root
   /// @param started called when the socket listens
   public void runHelper(Path socket, List<String> users, Runnable started)

@@ -206,6 +206,8 @@ public record LocalContext(
   /// A system as a host of the configuration whose state and record tell of it.
   public record Covered(Configuration configuration, String host) {}
 
+  /// Finds the configuration that lists a system.
+  ///
   /// @param typed [Address#system], not empty; a colon may follow
   /// @throws StorageException.NotFound if no configuration has it
   public Covered covered(String typed) throws StorageFailure, IOException {

@@ -148,6 +148,8 @@ public final class LocalOperations implements ChangeService.OpenRecorder, Worksp
     return new RunContext(host, state(ProblemStore.view(database)), forecasts, stopping);
   }
 
+  /// The state as a run sees it.
+  ///
   /// @param problems from [#openProblems], if any are to be reported
   public AgentState state(ProblemStore problems) {
     return new AgentState(

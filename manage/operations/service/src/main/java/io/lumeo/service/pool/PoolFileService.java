@@ -51,6 +51,8 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   /// @param recovery null if the check found nothing to repair
   public record Repaired(CheckReport check, @Nullable RecoveryReport recovery) {}
 
+  /// Creates the files of the pool.
+  ///
   /// @throws StorageException.AlreadyExists if a file holds a pool
   public Created create(PoolSpec spec) throws IOException {
     pool.refuseCluster();

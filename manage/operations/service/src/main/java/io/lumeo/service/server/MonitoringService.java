@@ -83,6 +83,8 @@ public record MonitoringService(ManagedSystems managed) {
         .orElseThrow(() -> new StorageException.NotFound("there is no alert '%s'".formatted(id)));
   }
 
+  /// Applies a remedy of an alert.
+  ///
   /// @throws StorageException.Busy if the alert no longer offers this remedy
   public Remedied applyRemedy(ServerContext context, Alert alert, String id)
       throws StorageFailure, IOException, InterruptedException {

@@ -37,6 +37,8 @@ public record VolumeRef(Address address, Kind kind) {
     return address.system();
   }
 
+  /// Looks it up.
+  ///
   /// @throws StorageFailure.NotFound if the inventory has nothing of this name and kind
   public Volume resolve(NameResolver names) throws StorageFailure {
     var path = address.path();
