@@ -3,6 +3,7 @@ package io.lumeo.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.SeededTest;
@@ -96,7 +97,7 @@ class NamesOfPlansTest {
     check(
         "No key available with this passphrase.",
         StorageFailure.CommandFailed.class,
-        "--key-file FILE");
+        RemedyAction.UNLOCK_VOLUME.of("GROUP/NAME", "FILE").command());
     check("  Oops.", StorageFailure.CommandFailed.class, "Oops");
     for (var said :
         List.of(
