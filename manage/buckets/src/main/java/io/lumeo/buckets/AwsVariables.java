@@ -13,7 +13,10 @@ import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.net.ssl.TrustManagerFactory;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -73,8 +76,7 @@ final class AwsVariables {
             : AwsBasicCredentials.create(id.get(), secret.get()));
   }
 
-  /// The SDK reads `http_proxy` and `no_proxy` itself, but not `https_proxy` for a plain HTTP
-  /// proxy.
+  /// The SDK reads `http_proxy` itself, but not `https_proxy` for a plain HTTP proxy.
   private ProxyConfiguration proxy() throws InvalidArgument {
     var proxy = ProxyConfiguration.builder();
     var variable = first("https_proxy", "HTTPS_PROXY");
@@ -92,7 +94,18 @@ final class AwsVariables {
             "https_proxy is not a URL; write http://[USER:PASSWORD@]HOST:PORT");
       }
     }
+    first("no_proxy", "NO_PROXY").map(AwsVariables::hostPatterns).ifPresent(proxy::nonProxyHosts);
     return proxy.build();
+  }
+
+  /// As in curl, an entry of `no_proxy` also covers its subdomains. The SDK matches whole names
+  /// only.
+  private static Set<String> hostPatterns(String noProxy) {
+    return Stream.of(noProxy.split("[,\\s]+"))
+        .map(entry -> entry.replaceFirst("^\\*?\\.", ""))
+        .filter(entry -> entry.matches("[\\w.:*-]+"))
+        .map(entry -> "(.+[.])?" + entry.replace(".", "[.]").replace("*", ".+"))
+        .collect(Collectors.toSet());
   }
 
   private boolean usesTls() {

@@ -275,6 +275,26 @@ endpoint_url = %s
   }
 
   @Test
+  void noProxyCoversSubdomains() throws Exception {
+    variables.put("no_proxy", "ample.org, .0.0.1");
+    variables.put("AWS_ENDPOINT_URL_S3", "https://s3.example.org");
+    assertThat(hostOf("bucket")).isEqualTo("s3.example.org");
+
+    variables.put("AWS_ENDPOINT_URL_S3", "https://127.0.0.1:1");
+    variables.put("https_proxy", "http://proxy.invalid:3128");
+    try (var client =
+        new S3Store(
+            BucketUrl.parse("s3://backups"),
+            aws,
+            BackoffStrategy.retryImmediately(),
+            Timeouts.HANG)) {
+      assertThatThrownBy(() -> client.get("k", 1))
+          .hasMessageContaining("refused")
+          .hasMessageNotContaining("proxy.invalid");
+    }
+  }
+
+  @Test
   void theVariablesMeanWhatTheyDoForAmazonsTools() throws Exception {
     variables.put("AWS_ENDPOINT_URL_S3", "https://s3.example.org:443/");
     assertThat(hostOf("bucket")).isEqualTo("s3.example.org");
