@@ -106,6 +106,9 @@ public record Alert(
   /// The subject's display name: `vg0/data` for a volume or pool in a group, else its own name;
   /// empty without a subject.
   public String object() {
+    if (!problem.subject().isEmpty()) {
+      return problem.subject();
+    }
     var named = labels().get("object");
     if (named != null) {
       return named;
@@ -150,6 +153,10 @@ public record Alert(
 
   Alert advised(String newTerm, List<Remedy> remedies) {
     return Records.with(this, Map.of("term", newTerm, "problem", problem.withRemedies(remedies)));
+  }
+
+  Alert withObject(String name) {
+    return Records.with(this, "problem", problem.withSubject(name, subject()));
   }
 
   Alert withSeverity(Severity severity) {

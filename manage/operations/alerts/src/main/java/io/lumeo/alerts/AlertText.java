@@ -45,7 +45,7 @@ public record AlertText(String title, String meaning, List<String> next) {
     arguments.put("term", alert.term().isEmpty() ? "pool" : alert.term());
     arguments.put("group", alert.term().isEmpty() ? "volume group" : alert.term());
     arguments.put("pool", fill("{vg}/{pool}", alert, UnaryOperator.identity()));
-    arguments.put("volume", fill("{vg}/{lv}", alert, UnaryOperator.identity()));
+    arguments.put("volume", alert.object());
     if (!hasStopped(rule, alert)) {
       // No forecast is exact to the millisecond.
       arguments.put(

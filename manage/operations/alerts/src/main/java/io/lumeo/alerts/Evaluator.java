@@ -170,6 +170,7 @@ public final class Evaluator {
         if (rules.containsKey(next.rule())) {
           next = next.withSeverity(severity(next));
         }
+        next = remedies.snapshotName(next).map(next::withObject).orElse(next);
         alerts.add(next.advised(remedies.term(next), advice(next, what, remedies)));
       } else {
         alerts.add(alert);

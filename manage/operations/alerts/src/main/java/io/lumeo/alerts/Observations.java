@@ -6,6 +6,7 @@ import io.lumeo.problem.Severity;
 import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.UsageSample;
@@ -21,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +56,7 @@ public final class Observations {
     observations.see(Metric.HOST_UP, host, 1);
     observations.see(Metric.INVENTORY_AGE_SECONDS, host, seconds(inventory.takenAt(), now));
     current.pools().stream().filter(pool -> !pool.repeatsAnother()).forEach(observations::pool);
-    current.volumes().forEach(observations::volume);
+    observations.volumes(current.volumes());
     return List.copyOf(observations.seen);
   }
 
@@ -279,9 +281,27 @@ public final class Observations {
     };
   }
 
-  private void volume(Volume volume) {
+  /// On Ceph, snapshots of two volumes can have the same stored name. Series must be unique, so
+  /// these are labeled `VOLUME@SNAPSHOT`.
+  private void volumes(List<Volume> volumes) {
+    var names = new NameResolver(inventory);
+    var counts =
+        volumes.stream()
+            .collect(
+                Collectors.groupingBy(
+                    volume -> List.of(volume.pool(), volume.storedName()), Collectors.counting()));
+    for (var volume : volumes) {
+      var labels = labels(inventory, volume);
+      if (volume.ref().owner() != null
+          && counts.getOrDefault(List.of(volume.pool(), volume.storedName()), 0L) > 1) {
+        labels.put("lv", names.ownerName(volume).orElse(volume.origin()) + "@" + volume.name());
+      }
+      volume(volume, labels);
+    }
+  }
+
+  private void volume(Volume volume, Map<String, String> labels) {
     subject = volume.uuid();
-    var labels = labels(inventory, volume);
     var kind = volume.kind().name().toLowerCase(Locale.ROOT);
     var origin = Objects.requireNonNullElse(volume.origin(), "");
     see(Metric.LV_INFO, with(labels, "uuid", volume.uuid(), "kind", kind, "origin", origin), 1);

@@ -35,6 +35,17 @@ final class Remedies {
         .orElse(alert.term());
   }
 
+  /// `POOL/VOLUME@SNAPSHOT` if the alert is about a snapshot whose labels have only its alias.
+  Optional<String> snapshotName(Alert alert) {
+    return advisor(alert)
+        .map(Advisor::inventory)
+        .flatMap(inventory ->
+            inventory
+                .volume(alert.subject())
+                .filter(volume -> volume.attributes().alias() != null)
+                .map(inventory::distinctNameOf));
+  }
+
   /// Nothing where no change of storage mends it.
   List<Remedy> of(ProblemCode code, Alert alert) {
     try {

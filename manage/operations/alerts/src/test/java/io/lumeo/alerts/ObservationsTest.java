@@ -12,6 +12,7 @@ import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -179,6 +180,23 @@ class ObservationsTest {
             Observation.of(
                     "lumeo_vg_missing_pvs", Map.of("host", "db1", "vg", "vg0"), missing ? 1 : 0)
                 .about("vg-uuid"));
+  }
+
+  @Test
+  void snapshotsWithTheSameStoredNameHaveDistinctSeries() {
+    var host = Inventories.db1();
+    var volumes = new ArrayList<>(host.volumes());
+    volumes.add(
+        Records.with(
+            host.volume("vg0/root-snap").orElseThrow(),
+            Map.of("uuid", "other", "origin", "data-uuid")));
+
+    assertThat(
+            Observations.of(Records.with(host, "volumes", volumes), List.of(), Inventories.TAKEN))
+        .filteredOn(one -> one.metric().equals(Metric.LV_SIZE_BYTES.id()))
+        .map(one -> one.labels().get("lv"))
+        .doesNotHaveDuplicates()
+        .contains("root@root-snap", "data@root-snap");
   }
 
   @Test

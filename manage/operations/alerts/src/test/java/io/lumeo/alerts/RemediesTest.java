@@ -11,6 +11,7 @@ import io.lumeo.storage.ChangeRemedies;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.ProblemCollector;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import java.time.Instant;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -173,6 +175,44 @@ class RemediesTest {
                 "run-policy daily --config /my pool/lumeo.yaml",
                 null,
                 "daily"));
+  }
+
+  @Test
+  void anAlertNamesASnapshotByItsVolumeInsteadOfItsAlias() {
+    var host = Inventories.db1();
+    var snapshot =
+        Records.with(
+                host.volume("vg0/root-snap").orElseThrow(),
+                Map.of(
+                    "name",
+                    "monday+1",
+                    "tags",
+                    new TreeSet<>(List.of("lumeo.alias=monday+1/monday")),
+                    "health",
+                    new Health(Health.State.INVALID, "full")))
+            .resolveAlias();
+    var inventory =
+        Records.with(host, "volumes", List.of(host.volume("vg0/root").orElseThrow(), snapshot));
+    var advisor =
+        new Advisor(
+            inventory,
+            change -> new Plan("", "", change, "", 0, List.of(), STEPS, List.of(), List.of()),
+            List.of());
+
+    var evaluation =
+        Evaluator.evaluate(
+            AlertState.empty(),
+            Observations.of(inventory, List.of(), NOW),
+            _ -> Optional.of(advisor),
+            AlertSettings.defaults(),
+            NOW);
+
+    assertThat(evaluation.message().orElseThrow().notices())
+        .anySatisfy(notice -> {
+          assertThat(notice.alert().object()).isEqualTo("vg0/root@monday");
+          assertThat(notice.text().title()).contains("vg0/root@monday");
+          assertThat(notice.text().next()).anyMatch(step -> step.matches("lvs .*monday[+]1.*"));
+        });
   }
 
   @Test
