@@ -27,6 +27,8 @@ module io.lumeo.cli {
   opens io.lumeo.cli.storage to
       info.picocli;
 
+  provides io.lumeo.pools.PoolCommandFormatter with
+      io.lumeo.cli.CliPoolCommandFormatter;
   provides io.lumeo.problem.CommandFormatter with
       io.lumeo.cli.CliCommandFormatter;
 }

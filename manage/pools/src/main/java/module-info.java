@@ -11,4 +11,6 @@ module io.lumeo.pools {
 
   opens io.lumeo.pools to
       io.lumeo.storage;
+
+  uses io.lumeo.pools.PoolCommandFormatter;
 }

@@ -148,6 +148,55 @@ class PoolPlanCommandsTest {
   }
 
   @Test
+  void eachStepShowsItsCommandAndItsUndo() throws Exception {
+    assertCommands(
+        new Change.CreateVolume(pool(), "n", 512, tags("lumeo.policy=p", "b")),
+        "volume create n 512 --tag b --tag lumeo.policy=p",
+        "volume delete n --now --yes");
+    assertCommands(
+        new Change.CreateSnapshot(uuid("v"), "n", null, true, true, tags("b")),
+        "snapshot create v n --tag b",
+        "snapshot delete n --now --yes");
+    assertCommands(
+        new Change.CreateClone(uuid("s"), "c", true, tags()),
+        "clone s c",
+        "volume delete c --now --yes");
+    assertCommands(
+        new Change.ExtendVolume(uuid("v"), 2 * MIB, WithFileSystem.LEAVE),
+        "volume resize v 2097152",
+        "");
+    assertCommands(
+        new Change.ExtendPoolData(pool(), 80 * MIB), "pool extend --data-size 83886080", "");
+    assertCommands(
+        new Change.ExtendPoolMetadata(pool(), 8 * MIB), "pool extend --meta-size 8388608", "");
+    assertCommands(
+        new Change.RollBack(uuid("v"), uuid("s"), true, null),
+        "snapshot rollback v --to s --yes --no-safety",
+        "");
+    assertCommands(new Change.Trim(uuid("v")), "volume trim v", "");
+    assertCommands(
+        new Change.SetDiscards(pool(), "nopassdown"),
+        "pool set --discard no-passdown",
+        "pool set --discard passdown");
+    assertCommands(
+        new Change.SetErrorIfNoSpace(pool(), true),
+        "pool set --error-if-no-space true",
+        "pool set --error-if-no-space false");
+    assertCommands(new Change.Rename(uuid("v"), "w"), "", "");
+    assertCommands(new Change.Trash(uuid("s"), Duration.ZERO), "", "");
+  }
+
+  private void assertCommands(Change change, String command, String undo) throws StorageFailure {
+    var step = plan(change).steps().getFirst();
+    assertThat(String.join(" ", step.arguments())).isEqualTo(commandLine(command));
+    assertThat(String.join(" ", step.undo())).isEqualTo(commandLine(undo));
+  }
+
+  private String commandLine(String words) {
+    return words.isEmpty() ? "" : "lumeo %s --dir %s".formatted(words, folder);
+  }
+
+  @Test
   void whatIsPurgedIsPurgedByTheCommand() throws Exception {
     system.apply(
         system.plan(new Change.Trash(uuid("s"), Duration.ZERO)), io.lumeo.storage.Progress.none());

@@ -407,7 +407,7 @@ final class PoolPlanner {
     PoolGuards.isThisPool(state, change.pool());
     var wanted = configuring(change.mode(), null);
     requirePossible(wanted);
-    if (wanted.isDone(state)) {
+    if (PoolActionChecks.isDone(wanted, state)) {
       return draft.note("the pool does so already");
     }
     return draft
@@ -440,7 +440,7 @@ final class PoolPlanner {
   private PoolPlanBuilder setOptions(SetPoolOptions change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
     var wanted = new PoolAction.Configure(change);
-    if (wanted.isDone(state)) {
+    if (PoolActionChecks.isDone(wanted, state)) {
       return draft.note("the pool has these options already");
     }
     PoolGuards.isValid(
@@ -449,10 +449,7 @@ final class PoolPlanner {
     if (change.readOnly() != null) {
       draft.note("read-only takes effect when the pool is opened next");
     }
-    var words = wanted.words();
-    return draft
-        .step("set the pool's options", wanted)
-        .expect("the pool has %s", String.join(" ", words.subList(2, words.size())));
+    return draft.step("set the pool's options", wanted).expect("the pool has the new options");
   }
 
   private PoolPlanBuilder sendMessage(Change.SendPoolMessage change) throws StorageFailure {
@@ -475,7 +472,7 @@ final class PoolPlanner {
   private PoolPlanBuilder setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
     var wanted = configuring(null, change.enabled());
-    if (wanted.isDone(state)) {
+    if (PoolActionChecks.isDone(wanted, state)) {
       return draft.note("the pool does so already");
     }
     return draft
@@ -489,7 +486,7 @@ final class PoolPlanner {
     PoolGuards.isThisPool(state, change.pool());
     var rule = change.rule();
     var wanted = rule == null ? selfExtension(null, 0, null) : selfExtension(rule);
-    if (wanted.isDone(state)) {
+    if (PoolActionChecks.isDone(wanted, state)) {
       return draft.note("the pool does so already");
     }
     var before = pool.options().autoExtension();

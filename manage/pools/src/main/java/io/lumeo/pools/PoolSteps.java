@@ -110,13 +110,13 @@ final class PoolSteps implements StepRunner<PoolStep> {
 
   @Override
   public boolean isDone(PoolStep step) {
-    return !isRepeated(step) && step.action().isDone(now);
+    return !isRepeated(step) && PoolActionChecks.isDone(step.action(), now);
   }
 
   @Override
   public Optional<String> hindrance(PoolStep step) throws StorageFailure {
     look();
-    return step.action().hindrance(now);
+    return PoolActionChecks.hindrance(step.action(), now);
   }
 
   @Override

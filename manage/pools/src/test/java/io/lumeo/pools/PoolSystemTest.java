@@ -82,14 +82,6 @@ class PoolSystemTest {
         .satisfies(failure -> assertThat(failure.getMessage()).doesNotContain("\n"));
   }
 
-  private static List<String> command(Plan plan, int step) {
-    return plan.steps().get(step).arguments();
-  }
-
-  private static List<String> undo(Plan plan, int step) {
-    return plan.steps().get(step).undo();
-  }
-
   private static Change snapshot(String volume, String name, String... tags) {
     return new Change.CreateSnapshot(volume, name, null, true, true, tags(tags));
   }
@@ -272,21 +264,6 @@ class PoolSystemTest {
         pool.system.plan(
             new Change.CreateVolume(pool.pool(), "v", MIB + 512, tags("lumeo.policy=p", "b")));
     assertThat(pool.volumes.list()).isEmpty();
-    assertThat(command(plan, 0))
-        .containsExactly(
-            "lumeo",
-            "volume",
-            "create",
-            "v",
-            Long.toString(MIB + 512),
-            "--tag",
-            "b",
-            "--tag",
-            "lumeo.policy=p",
-            "--dir",
-            "/srv/pool");
-    assertThat(undo(plan, 0))
-        .containsExactly("lumeo", "volume", "delete", "v", "--now", "--yes", "--dir", "/srv/pool");
     var outcome = pool.apply(plan);
     var made = pool.volume("v");
     assertThat(outcome.volumes()).containsExactly(made.uuid());
@@ -301,8 +278,6 @@ class PoolSystemTest {
     pool.write("v", 1);
     // What policies put on their snapshots says in advance that Lumeo made them.
     var plan = pool.system.plan(snapshot(origin, "s", OwnTags.MANAGED, "lumeo.policy=daily"));
-    assertThat(command(plan, 0)).startsWith("lumeo", "snapshot", "create", "v", "s", "--tag");
-    assertThat(undo(plan, 0)).startsWith("lumeo", "snapshot", "delete", "s", "--now", "--yes");
     pool.apply(plan);
     pool.write("v", 2);
     assertThat(pool.read("s")).isEqualTo(1);
@@ -340,8 +315,6 @@ class PoolSystemTest {
     pool.write("v", 1);
     var snapshot = pool.snapshot("v", "s");
     var plan = pool.system.plan(new Change.CreateClone(snapshot, "c", false, tags("x")));
-    assertThat(command(plan, 0)).startsWith("lumeo", "clone", "s", "c");
-    assertThat(undo(plan, 0)).startsWith("lumeo", "volume", "delete", "c", "--now", "--yes");
     pool.apply(plan);
     pool.write("c", 3);
     assertThat(pool.read("s")).isEqualTo(1);
@@ -399,10 +372,6 @@ class PoolSystemTest {
   void anExtensionNeverShrinks() throws Exception {
     var v = pool.foreign("v");
     var plan = pool.system.plan(new Change.ExtendVolume(v, 2 * MIB, WithFileSystem.GROW_IF_SEEN));
-    assertThat(command(plan, 0))
-        .containsExactly(
-            "lumeo", "volume", "resize", "v", Long.toString(2 * MIB), "--dir", "/srv/pool");
-    assertThat(undo(plan, 0)).isEmpty();
     pool.apply(plan);
     assertThat(pool.volume("v").sizeBytes()).isEqualTo(2 * MIB);
     var again = pool.system.plan(new Change.ExtendVolume(v, 2 * MIB, WithFileSystem.LEAVE));
@@ -423,8 +392,6 @@ class PoolSystemTest {
   @Test
   void thePoolsDataGrowsInWholeBlocks() throws Exception {
     var plan = pool.system.plan(new Change.ExtendPoolData(pool.pool(), 20 * MIB - 5));
-    assertThat(command(plan, 0))
-        .startsWith("lumeo", "pool", "extend", "--data-size", Long.toString(20 * MIB));
     var outcome = pool.apply(plan);
     assertThat(pool.system.inventory().pools().getFirst().data().sizeBytes()).isEqualTo(20 * MIB);
     assertThat(outcome.effects()).contains("the pool has 4 MiB more free than before");
@@ -436,8 +403,6 @@ class PoolSystemTest {
   @Test
   void thePoolsMetadataGrowsUpToWhatTheFormatCanAddress() throws Exception {
     var plan = pool.system.plan(new Change.ExtendPoolMetadata(pool.pool(), 4 * MIB));
-    assertThat(command(plan, 0))
-        .startsWith("lumeo", "pool", "extend", "--meta-size", Long.toString(4 * MIB));
     pool.apply(plan);
     var grown = pool.system.inventory().pools().getFirst().metadata();
     assertThat(grown).isNotNull();
@@ -454,20 +419,6 @@ class PoolSystemTest {
   void thePoolCanBeLetToExtendItself() throws Exception {
     var rule = new SelfExtension(75, 25, true, 64 * MIB);
     var plan = pool.system.plan(new Change.SetSelfExtension(pool.pool(), rule));
-    assertThat(command(plan, 0))
-        .containsExactly(
-            "lumeo",
-            "pool",
-            "set",
-            "--low-water",
-            Long.toString(4 * MIB),
-            "--auto-extend-step",
-            Long.toString(4 * MIB),
-            "--auto-extend-max",
-            Long.toString(64 * MIB),
-            "--dir",
-            "/srv/pool");
-    assertThat(undo(plan, 0)).contains("--auto-extend-step", "0");
     pool.apply(plan);
     assertThat(pool.system.inventory().pools().getFirst().selfExtension()).isEqualTo(rule);
     assertThat(pool.system.plan(new Change.SetSelfExtension(pool.pool(), rule)).isEmpty()).isTrue();
@@ -497,10 +448,6 @@ class PoolSystemTest {
     var s = pool.snapshot("v", "s");
     pool.write("v", 2);
     var plan = pool.system.plan(new Change.RollBack(v, s, true, "before"));
-    assertThat(command(plan, 0)).startsWith("lumeo", "snapshot", "create", "v", "before");
-    assertThat(command(plan, 1))
-        .startsWith("lumeo", "snapshot", "rollback", "v", "--to", "s", "--yes");
-    assertThat(undo(plan, 1)).isEmpty();
     pool.apply(plan);
     assertThat(pool.read("v")).isEqualTo(1);
     assertThat(pool.read("before")).isEqualTo(2);
@@ -547,7 +494,6 @@ class PoolSystemTest {
     long used = pool.system.inventory().pools().getFirst().data().usedBytes();
     assertThat(used).isEqualTo(BLOCK);
     var plan = pool.system.plan(new Change.Trim(v));
-    assertThat(command(plan, 0)).startsWith("lumeo", "volume", "trim", "v");
     var outcome = pool.apply(plan);
     assertThat(outcome.effects())
         .contains("the pool has 64 KiB more free than before", "64 KiB given back by 'v'");
@@ -558,7 +504,6 @@ class PoolSystemTest {
   void whatAFullPoolDoesCanBeChangedAndIsShown() throws Exception {
     var change = new Change.SetErrorIfNoSpace(pool.pool(), false);
     var plan = pool.system.plan(change);
-    assertThat(undo(plan, 0)).startsWith("lumeo", "pool", "set", "--error-if-no-space", "true");
     pool.apply(plan);
     assertThat(pool.system.inventory().pools().getFirst().options())
         .extracting(
@@ -570,8 +515,6 @@ class PoolSystemTest {
   @Test
   void whatDiscardsDoCanBeChangedAndIsTakenBackByItsUndo() throws Exception {
     var plan = pool.system.plan(new Change.SetDiscards(pool.pool(), "nopassdown"));
-    assertThat(command(plan, 0)).startsWith("lumeo", "pool", "set", "--discard", "no-passdown");
-    assertThat(undo(plan, 0)).startsWith("lumeo", "pool", "set", "--discard", "passdown");
     pool.apply(plan);
     assertThat(pool.volumes.options().discard()).isEqualTo(DiscardMode.NO_PASSDOWN);
     pool.apply(new Change.SetDiscards(pool.pool(), "ignore"));
@@ -587,7 +530,6 @@ class PoolSystemTest {
     var v = pool.foreign("v");
     pool.snapshot("v", "s");
     var plan = pool.system.plan(new Change.Rename(v, "w"));
-    assertThat(command(plan, 0)).isEmpty();
     pool.apply(plan);
     assertThat(pool.uuid("w")).isEqualTo(v);
     assertThat(pool.volume("s").origin()).isEqualTo(v);
@@ -619,7 +561,6 @@ class PoolSystemTest {
     pool.write("v", 1);
     var s = pool.snapshot("v", "s");
     var plan = pool.system.plan(new Change.Trash(s, Duration.ofDays(7)));
-    assertThat(plan.steps()).allSatisfy(step -> assertThat(step.arguments()).isEmpty());
     pool.apply(plan);
     assertThat(pool.has("s")).isFalse();
     var name = "lumeo-trash-" + new PlanId(plan.id()).brief() + "-s";
@@ -706,7 +647,6 @@ class PoolSystemTest {
     pool.apply(new Change.Trash(made, Duration.ofMinutes(1)));
     pool.now = NOW.plus(Duration.ofMinutes(1));
     var plan = pool.system.plan(new Change.Purge(made));
-    assertThat(command(plan, 0)).startsWith("lumeo", "trash", "purge").contains("--yes");
     assertThat(plan.notes()).contains("nothing brings it back");
     pool.apply(plan);
     assertThat(pool.volumes.list()).isEmpty();

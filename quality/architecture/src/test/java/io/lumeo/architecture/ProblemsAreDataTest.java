@@ -25,11 +25,7 @@ class ProblemsAreDataTest {
         .isNotEmpty()
         .isSubsetOf(
             // Magic strings of file formats.
-            "Catalogue",
-            "Uuids",
-            "FolderIndex",
-            // The argument vector of a plan's step, which is not a remedy.
-            "PoolStep");
+            "Catalogue", "Uuids", "FolderIndex");
   }
 
   @Test

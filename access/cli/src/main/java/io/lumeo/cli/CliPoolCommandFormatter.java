@@ -1,0 +1,126 @@
+package io.lumeo.cli;
+
+import io.lumeo.pools.PoolAction;
+import io.lumeo.pools.PoolAction.Clone;
+import io.lumeo.pools.PoolAction.Configure;
+import io.lumeo.pools.PoolAction.CreateVolume;
+import io.lumeo.pools.PoolAction.Delete;
+import io.lumeo.pools.PoolAction.ExtendData;
+import io.lumeo.pools.PoolAction.ExtendMetadata;
+import io.lumeo.pools.PoolAction.Freeze;
+import io.lumeo.pools.PoolAction.Message;
+import io.lumeo.pools.PoolAction.Quota;
+import io.lumeo.pools.PoolAction.Relabel;
+import io.lumeo.pools.PoolAction.RemoveMade;
+import io.lumeo.pools.PoolAction.Resize;
+import io.lumeo.pools.PoolAction.RollBack;
+import io.lumeo.pools.PoolAction.Snapshot;
+import io.lumeo.pools.PoolAction.Snapshots;
+import io.lumeo.pools.PoolAction.Trim;
+import io.lumeo.pools.PoolCommandFormatter;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.FlatNamespace;
+import io.lumeo.storage.OwnTags;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Spells each step of a pool's plan as a `lumeo` command. Stateless.
+public final class CliPoolCommandFormatter implements PoolCommandFormatter {
+  /// Called by [java.util.ServiceLoader].
+  public CliPoolCommandFormatter() {}
+
+  @Override
+  public List<String> format(PoolAction action, List<String> options) {
+    var words = words(action);
+    return words.isEmpty()
+        ? List.of()
+        : Stream.of(List.of("lumeo"), words, options).flatMap(List::stream).toList();
+  }
+
+  private static List<String> words(PoolAction action) {
+    return switch (action) {
+      case CreateVolume a -> {
+        var words =
+            tagged(a.tags(), List.of("volume", "create", a.name(), Long.toString(a.sizeBytes())));
+        option(words, "--quota", a.quotaBytes());
+        option(words, "--external-origin", a.externalOrigin());
+        yield words;
+      }
+      case Snapshots a -> snapshotWords(a.snapshots());
+      // No command gives a clone a quota.
+      case Clone a ->
+          a.quotaBytes() == null
+              ? tagged(a.tags(), List.of("clone", a.origin(), a.name()))
+              : List.of();
+      case RemoveMade a -> deleteWords(a.snapshot(), a.name());
+      case Delete a when OwnTags.isInTrash(a.tags()) ->
+          List.of("trash", "purge", a.name(), "--yes");
+      case Delete a -> deleteWords(a.snapshot(), a.name());
+      case Resize a when a.sizeBytes() < a.fromBytes() ->
+          List.of("volume", "resize", a.name(), Long.toString(a.sizeBytes()), "--yes");
+      case Resize a -> List.of("volume", "resize", a.name(), Long.toString(a.sizeBytes()));
+      case Quota a ->
+          List.of("volume", "set", a.name(), "--quota", Objects.toString(a.bytes(), "0"));
+      case Freeze _, Relabel _ -> List.of();
+      case RollBack a ->
+          List.of("snapshot", "rollback", a.name(), "--to", a.snapshot(), "--yes", "--no-safety");
+      case Trim a -> List.of("volume", "trim", a.name());
+      case ExtendData a -> List.of("pool", "extend", "--data-size", Long.toString(a.sizeBytes()));
+      case ExtendMetadata a ->
+          List.of("pool", "extend", "--meta-size", Long.toString(a.sizeBytes()));
+      case Configure a -> optionWords(a.options());
+      case Message a -> List.of("pool", "message", a.text());
+    };
+  }
+
+  /// The command gives all snapshots the same tags, so it shows those they have in common.
+  private static List<String> snapshotWords(List<Snapshot> snapshots) {
+    var words = new ArrayList<>(List.of("snapshot", "create"));
+    var tags = new TreeSet<>(snapshots.getFirst().tags());
+    for (var snapshot : snapshots) {
+      words.addAll(
+          List.of(snapshot.origin(), FlatNamespace.nameOf(snapshot.name(), snapshot.tags())));
+      tags.retainAll(snapshot.tags());
+    }
+    return tagged(tags, words);
+  }
+
+  private static List<String> deleteWords(boolean isSnapshot, String name) {
+    return List.of(isSnapshot ? "snapshot" : "volume", "delete", name, "--now", "--yes");
+  }
+
+  private static List<String> optionWords(Change.SetPoolOptions options) {
+    var words = new ArrayList<>(List.of("pool", "set"));
+    option(
+        words,
+        "--discard",
+        "nopassdown".equals(options.discards()) ? "no-passdown" : options.discards());
+    option(words, "--low-water", options.lowWaterBytes());
+    option(words, "--auto-extend-step", options.autoExtendStepBytes());
+    option(words, "--auto-extend-max", options.autoExtendMaximumBytes());
+    option(words, "--zero-new-blocks", options.zeroNewBlocks());
+    option(words, "--error-if-no-space", options.errorIfNoSpace());
+    option(words, "--no-space-timeout", options.noSpaceTimeoutSeconds());
+    option(words, "--commit-period", options.commitPeriodSeconds());
+    option(words, "--read-only", options.readOnly());
+    return words;
+  }
+
+  private static void option(List<String> words, String name, @Nullable Object value) {
+    if (value != null) {
+      words.addAll(List.of(name, value.toString()));
+    }
+  }
+
+  private static List<String> tagged(Collection<String> tags, List<String> words) {
+    var all = new ArrayList<>(words);
+    // The command adds Lumeo's own tags by itself, and refuses them from a person.
+    new TreeSet<>(OwnTags.without(tags)).forEach(tag -> option(all, "--tag", tag));
+    return all;
+  }
+}

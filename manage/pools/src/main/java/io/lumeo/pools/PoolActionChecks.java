@@ -1,0 +1,104 @@
+package io.lumeo.pools;
+
+import io.lumeo.pools.PoolAction.Clone;
+import io.lumeo.pools.PoolAction.Configure;
+import io.lumeo.pools.PoolAction.CreateVolume;
+import io.lumeo.pools.PoolAction.Delete;
+import io.lumeo.pools.PoolAction.ExtendData;
+import io.lumeo.pools.PoolAction.ExtendMetadata;
+import io.lumeo.pools.PoolAction.Freeze;
+import io.lumeo.pools.PoolAction.Message;
+import io.lumeo.pools.PoolAction.Quota;
+import io.lumeo.pools.PoolAction.Relabel;
+import io.lumeo.pools.PoolAction.RemoveMade;
+import io.lumeo.pools.PoolAction.Resize;
+import io.lumeo.pools.PoolAction.RollBack;
+import io.lumeo.pools.PoolAction.Snapshots;
+import io.lumeo.pools.PoolAction.Trim;
+import io.lumeo.thin.Volume;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.stream.Stream;
+
+/// Compares a [PoolAction] with the state of its pool.
+final class PoolActionChecks {
+  private PoolActionChecks() {}
+
+  /// Whether an action's effect is there. False for actions that leave no trace.
+  static boolean isDone(PoolAction action, PoolState now) {
+    return switch (action) {
+      case CreateVolume a -> now.made(a.name(), a.plan()).isPresent();
+      case Snapshots a ->
+          a.newNames().stream().anyMatch(name -> now.made(name, a.plan()).isPresent());
+      case Clone a -> now.made(a.name(), a.plan()).isPresent();
+      case RemoveMade a -> now.made(a.name(), a.plan()).isEmpty();
+      case Delete a -> now.volume(a.uuid()).isEmpty();
+      case Resize a -> now.has(a.uuid(), volume -> volume.sizeBytes() == a.sizeBytes());
+      case Quota a -> now.has(a.uuid(), volume -> Objects.equals(volume.quotaBytes(), a.bytes()));
+      case Freeze a -> now.has(a.uuid(), Volume::isSnapshot);
+      case Relabel a ->
+          now.has(
+              a.uuid(),
+              volume -> volume.name().equals(a.newName()) && volume.tags().equals(a.newTags()));
+      case RollBack a ->
+          Stream.of(a.uuid(), a.snapshotUuid())
+              .allMatch(uuid -> now.has(uuid, volume -> now.snapshotTime(volume) > a.since()));
+      case ExtendData a -> now.pool().status().dataTotalBytes() >= a.sizeBytes();
+      case ExtendMetadata a -> now.pool().status().metadataTotalBytes() >= a.sizeBytes();
+      case Configure a -> PoolOptionChanges.isInEffect(a.options(), now.pool());
+      case Trim _, Message _ -> false;
+    };
+  }
+
+  /// Why an action can no longer run as planned; empty if it can. Asked only in plans of several
+  /// steps: a single step is planned again right before it runs.
+  static Optional<String> hindrance(PoolAction action, PoolState now) {
+    return switch (action) {
+      case Snapshots a ->
+          a.snapshots().stream()
+              .flatMap(one ->
+                  taken(now, one.name())
+                      .or(() -> moved(now, one.originUuid(), one.origin()))
+                      .stream())
+              .findFirst();
+      case Delete a -> moved(now, a.uuid(), a.name()).or(() -> retagged(now, a.uuid(), a.tags()));
+      case Relabel a -> moved(now, a.uuid(), a.name()).or(() -> retagged(now, a.uuid(), a.tags()));
+      case Freeze a -> moved(now, a.uuid(), a.name());
+      case RollBack a ->
+          moved(now, a.uuid(), a.name()).or(() -> moved(now, a.snapshotUuid(), a.snapshot()));
+      case CreateVolume _,
+          Clone _,
+          RemoveMade _,
+          Resize _,
+          Quota _,
+          Trim _,
+          ExtendData _,
+          ExtendMetadata _,
+          Configure _,
+          Message _ ->
+          throw new AssertionError(action + " is no step of a longer plan");
+    };
+  }
+
+  private static Optional<String> taken(PoolState now, String name) {
+    return now.named(name).map(_ -> "there is a volume '%s' already".formatted(name));
+  }
+
+  /// A volume that was renamed since is wanted by somebody.
+  private static Optional<String> moved(PoolState now, String uuid, String name) {
+    var found = now.volume(uuid);
+    if (found.isEmpty()) {
+      return Optional.of("'%s' is no longer there".formatted(name));
+    }
+    return found
+        .filter(volume -> !volume.name().equals(name))
+        .map(volume -> "'%s' is called '%s' now".formatted(name, volume.name()));
+  }
+
+  private static Optional<String> retagged(PoolState now, String uuid, SortedSet<String> tags) {
+    return now.volume(uuid)
+        .filter(volume -> !tags.equals(volume.tags()))
+        .map(volume -> "'%s' has other tags now".formatted(volume.name()));
+  }
+}

@@ -1,0 +1,12 @@
+package io.lumeo.pools;
+
+import java.util.List;
+
+/// Spells a step of a pool's plan as a command. The CLI module provides this service.
+/// Implementations must be thread-safe.
+public interface PoolCommandFormatter {
+  /// The argument vector of the equivalent command; empty if there is none.
+  ///
+  /// @param options the options that select the pool
+  List<String> format(PoolAction action, List<String> options);
+}
