@@ -228,7 +228,7 @@ final class EventPublisher implements Monitoring {
               .map(line ->
                   new Tasks.Ending(
                       line.entry().result() == AuditResult.DONE || isDelayed(line),
-                      line.entry().reason()))
+                      line.entry().message()))
               .orElseGet(() -> new Tasks.Ending(false, "nothing of it had been done")));
     }
 

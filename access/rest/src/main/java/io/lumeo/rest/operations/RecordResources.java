@@ -101,7 +101,7 @@ public final class RecordResources implements ResourceGroup {
           entry.verb(),
           nameIn(entry),
           entry.result().word(),
-          entry.reason(),
+          entry.message(),
           entry.before(),
           entry.after(),
           entry.executed().stream().map(executed -> executed.argv()).toList(),

@@ -176,8 +176,8 @@ public final class ChangeRecorder {
 
   /// Builds the audit entry for an intent's outcome. Nothing is written.
   public AuditEntry line(Intent intent, AuditResult result, String reason) {
-    var words = "%s: %s".formatted(intent.system(), reason);
-    return AuditEntry.of(intent.actor(), named(intent).source(), intent.verb(), result, words)
+    return AuditEntry.of(intent.actor(), named(intent).source(), intent.verb(), result, reason)
+        .onSystem(intent.system())
         .about(intent.targets(), "")
         .changed(name(intent), new TreeMap<>());
   }

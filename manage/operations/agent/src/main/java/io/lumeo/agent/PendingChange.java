@@ -44,6 +44,7 @@ public final class PendingChange {
                 AuditEntry.BEGIN + change.verb(),
                 AuditResult.DONE,
                 change.reason())
+            .onSystem(change.system())
             .about(change.targets(), decision);
     audit.begin(intent);
     return new PendingChange(audit, intent);

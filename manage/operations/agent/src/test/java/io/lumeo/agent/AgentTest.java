@@ -603,7 +603,7 @@ class AgentTest {
             AuditResult.DONE,
             "secret of HOOK, secret of KEY, secret of PASSWORD, secret of TOKEN");
 
-    assertThat(records("test").getFirst().entry().reason()).isEqualTo("one: ***, ***, ***, ***");
+    assertThat(records("test").getFirst().entry().message()).isEqualTo("one: ***, ***, ***, ***");
   }
 
   @Test

@@ -93,7 +93,7 @@ class ChangeServiceTest {
     assertThat(place.records())
         .allMatch(one -> one.entry().actor().equals("policy:daily"))
         .allMatch(one -> one.entry().targets().equals(List.of(home)))
-        .allMatch(one -> one.entry().reason().startsWith("host: as scheduled"));
+        .allMatch(one -> one.entry().message().startsWith("host: as scheduled"));
     assertThat(place.recorder().open("host")).isEmpty();
   }
 
@@ -157,7 +157,8 @@ class ChangeServiceTest {
             "snapshot.rename done");
     var entry = place.records("snapshot.create").getFirst().entry();
     assertThat(entry.targets()).containsExactly(home, made);
-    assertThat(entry.reason()).startsWith("host: by hand, by anna: take the thin snapshot one");
+    assertThat(entry.system()).isEqualTo("host");
+    assertThat(entry.reason()).startsWith("by hand, by anna: take the thin snapshot one");
   }
 
   @Test

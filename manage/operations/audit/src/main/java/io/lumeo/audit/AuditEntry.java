@@ -13,6 +13,7 @@ import java.util.TreeMap;
 /// @param actor who wanted it: `uid:0`, `token:ci`, `policy:databases`, `agent`
 /// @param source where that came from: an address, `local`, `schedule`
 /// @param verb what: `snapshot.create`, `grow.volume`
+/// @param system the name of the storage system that it was about, or empty
 /// @param targets the uuids of what it was about
 /// @param decision the hash of the decision or plan, or empty
 /// @param executed the commands that were run, in order
@@ -25,6 +26,7 @@ public record AuditEntry(
     String actor,
     String source,
     String verb,
+    String system,
     List<String> targets,
     String decision,
     List<Executed> executed,
@@ -45,6 +47,7 @@ public record AuditEntry(
         actor,
         source,
         verb,
+        "",
         List.of(),
         "",
         List.of(),
@@ -54,6 +57,16 @@ public record AuditEntry(
         Optional.empty(),
         result,
         reason);
+  }
+
+  /// The same, on the storage system with this name.
+  public AuditEntry onSystem(String name) {
+    return Records.with(this, "system", name);
+  }
+
+  /// The system and the reason, for display: `db1: hourly run`.
+  public String message() {
+    return system.isEmpty() ? reason : system + ": " + reason;
   }
 
   /// The same, about `uuids`, by a decision with this hash.
@@ -89,6 +102,6 @@ public record AuditEntry(
 
   /// The outcome of this intent.
   public AuditEntry outcome(AuditResult how, String why) {
-    return of(actor, source, change(), how, why).about(targets, decision);
+    return of(actor, source, change(), how, why).onSystem(system).about(targets, decision);
   }
 }

@@ -36,6 +36,7 @@ final class AuditLine {
   /// The fields that are left out when they have these values.
   private static final Map<String, Object> EMPTY =
       Map.ofEntries(
+          Map.entry("system", ""),
           Map.entry("targets", List.of()),
           Map.entry("decision", ""),
           Map.entry("executed", List.of()),
@@ -53,6 +54,7 @@ final class AuditLine {
       String actor,
       String source,
       String verb,
+      String system,
       List<String> targets,
       String decision,
       List<Command> executed,
@@ -86,6 +88,7 @@ final class AuditLine {
                 entry.actor(),
                 entry.source(),
                 entry.verb(),
+                entry.system(),
                 entry.targets(),
                 entry.decision(),
                 executed.toList(),
@@ -189,6 +192,7 @@ final class AuditLine {
             line.actor,
             line.source,
             line.verb,
+            line.system,
             line.targets,
             line.decision,
             executed.toList(),

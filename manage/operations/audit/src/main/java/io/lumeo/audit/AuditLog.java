@@ -407,6 +407,7 @@ public final class AuditLog implements AutoCloseable {
         clean(entry.actor()),
         clean(entry.source()),
         clean(entry.verb()),
+        clean(entry.system()),
         entry.targets().stream().map(this::clean).toList(),
         clean(entry.decision()),
         entry.executed().stream()
@@ -443,6 +444,7 @@ public final class AuditLog implements AutoCloseable {
         entry.actor(),
         entry.source(),
         entry.verb(),
+        entry.system(),
         entry.targets().stream()
             .limit(200)
             .map(target -> target.substring(0, Math.min(100, target.length())))

@@ -78,7 +78,7 @@ final class AuditEvents {
       var volume = inventory.volume(target);
       if (volume.isPresent()) {
         uuids.add(volume.get().pool());
-      } else if (entry.reason().startsWith(inventory.system() + ": ")) {
+      } else if (entry.system().equals(inventory.system())) {
         inventory.pools().stream().filter(Pool::isThin).forEach(pool -> uuids.add(pool.uuid()));
       }
     }

@@ -87,12 +87,10 @@ final class OperationCounts {
     }
   }
 
-  /// The agent's reasons begin with the host.
   private void countTrim(AuditEntry entry) {
     var bytes = TrimGain.in(entry);
     if (bytes.isPresent()) {
-      reclaimedBytes.replaceAll(
-          (host, sum) -> entry.reason().startsWith(host + ": ") ? sum + bytes.getAsLong() : sum);
+      reclaimedBytes.computeIfPresent(entry.system(), (_, sum) -> sum + bytes.getAsLong());
     }
   }
 

@@ -10,7 +10,6 @@ import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertStore;
 import io.lumeo.alerts.Quantity;
 import io.lumeo.alerts.StatusBoard;
-import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.configuration.Configuration;
@@ -311,7 +310,7 @@ final class ReportBuilder {
   private long reclaimedBytes(String host) {
     return trims.stream()
         .map(AuditRecord::entry)
-        .filter(entry -> host.equals(hostOf(entry)))
+        .filter(entry -> host.equals(entry.system()))
         .mapToLong(entry -> TrimGain.in(entry).orElse(0))
         .sum();
   }
@@ -407,15 +406,14 @@ final class ReportBuilder {
 
   private ReportedAction action(AuditRecord record) {
     var entry = record.entry();
-    var host = hostOf(entry);
     return new ReportedAction(
         record.time(),
-        host,
+        entry.system(),
         entry.actor(),
         entry.verb(),
         entry.targets().stream().map(this::name).collect(Collectors.joining(", ")),
         entry.result().word(),
-        host.isEmpty() ? entry.reason() : entry.reason().substring(host.length() + 2));
+        entry.reason());
   }
 
   /// The display name of a uuid; the uuid itself if the object is gone.
@@ -425,14 +423,5 @@ final class ReportBuilder {
             it -> it.pool(uuid).map(it::nameOf).or(() -> it.volume(uuid).map(it::nameOf)).stream())
         .findFirst()
         .orElse(uuid);
-  }
-
-  /// The agent's reasons begin with the host.
-  private String hostOf(AuditEntry entry) {
-    return configuration.hosts().stream()
-        .map(HostSettings::name)
-        .filter(name -> entry.reason().startsWith(name + ": "))
-        .findFirst()
-        .orElse("");
   }
 }

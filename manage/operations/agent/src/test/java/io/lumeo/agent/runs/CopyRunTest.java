@@ -117,7 +117,7 @@ class CopyRunTest {
         .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.DONE);
     assertThat(place.results("copy.begin")).containsExactly(AuditResult.DONE, AuditResult.DONE);
     assertThat(place.records("volume.tag").getFirst().entry().reason())
-        .startsWith("alpha: by hand, by anna: ");
+        .startsWith("by hand, by anna: ");
     assertThat(place.recorder().open("alpha")).isEmpty();
     assertThat(place.recorder().open("backup")).isEmpty();
   }

@@ -335,7 +335,8 @@ class ForecastsTest {
         1,
         "id",
         at,
-        AuditEntry.of("policy:p", "schedule", verb, result, "db1: because")
+        AuditEntry.of("policy:p", "schedule", verb, result, "because")
+            .onSystem("db1")
             .about(List.of(target), ""),
         "",
         "");

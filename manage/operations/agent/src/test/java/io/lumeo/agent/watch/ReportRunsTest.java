@@ -197,9 +197,9 @@ class ReportRunsTest {
           new RunRecord.End(station.now, RunRecord.Result.FAILED, ""));
       station.problems.report(
           "db1", ProblemCode.SNAPSHOT_RUN_FAILED, "p", "the group is full", station.now);
-      done(station, "begin.snapshot.create", "db1: one of many");
-      done(station, "snapshot.create", "db1: as configured");
-      done(station, "configuration.apply", "somebody wanted it");
+      done(station, "begin.snapshot.create", "db1", "one of many");
+      done(station, "snapshot.create", "db1", "as configured");
+      done(station, "configuration.apply", "", "somebody wanted it");
       trimmed(station, "db1", 3 * Fleet.GIB);
       for (var poll = 0; poll < 40; poll++) {
         station.counters.put(
@@ -302,8 +302,8 @@ class ReportRunsTest {
   void theLatestActionsAreFoundAmongTheirIntents() throws IOException {
     try (var station = station("reports: [{name: all, schedule: '@daily'}]\n")) {
       for (var i = 1; i <= 205; i++) {
-        done(station, "begin.snapshot.create", "db1: about to");
-        done(station, "snapshot.create", "db1: " + i);
+        done(station, "begin.snapshot.create", "db1", "about to");
+        done(station, "snapshot.create", "db1", String.valueOf(i));
       }
       var demand = new OnDemandMonitoring(station.configuration, station.database, List.of());
 
@@ -336,20 +336,18 @@ class ReportRunsTest {
     TuningResults.open(station.database).add(results);
   }
 
-  private static void done(Station station, String verb, String reason) throws IOException {
+  private static void done(Station station, String verb, String system, String reason)
+      throws IOException {
     station.audit.append(
         AuditEntry.of("policy:p", "schedule", verb, AuditResult.DONE, reason)
+            .onSystem(system)
             .about(List.of("data-uuid", "gone-uuid"), ""));
   }
 
   private static void trimmed(Station station, String host, long bytes) throws IOException {
     station.audit.append(
-        AuditEntry.of(
-                "trim:weekly",
-                "schedule",
-                "volume.trim",
-                AuditResult.DONE,
-                host + ": as configured")
+        AuditEntry.of("trim:weekly", "schedule", "volume.trim", AuditResult.DONE, "as configured")
+            .onSystem(host)
             .changed(
                 new TreeMap<>(), new TreeMap<>(Map.of("reclaimedBytes", String.valueOf(bytes)))));
   }

@@ -782,7 +782,8 @@ class WatchTest {
           Configured.by("hosts: [{name: db1, kind: lvm}]\nmetrics: {port: %d}\n".formatted(port));
       station.hosts.add(Fleet.host("db1").with(Fleet.thin("data")));
       station.audit.append(
-          AuditEntry.of("policy:p", "schedule", "snapshot.create", AuditResult.DONE, "db1: x")
+          AuditEntry.of("policy:p", "schedule", "snapshot.create", AuditResult.DONE, "x")
+              .onSystem("db1")
               .ran(
                   List.of(new Executed(List.of("lvcreate"), 0, Duration.ofSeconds(2))),
                   Duration.ofSeconds(2),
@@ -792,8 +793,8 @@ class WatchTest {
           .as("a counter that was never seen at 0 does not rise")
           .contains("lumeo_trim_reclaimed_bytes_total{host=\"db1\"} 0.0");
       station.audit.append(
-          AuditEntry.of(
-                  "trim:weekly", "schedule", "volume.trim", AuditResult.DONE, "db1: as configured")
+          AuditEntry.of("trim:weekly", "schedule", "volume.trim", AuditResult.DONE, "as configured")
+              .onSystem("db1")
               .changed(new TreeMap<>(), new TreeMap<>(Map.of("reclaimedBytes", "1048576"))));
       station.poll();
       var page = get(port, "GET", "/metrics");

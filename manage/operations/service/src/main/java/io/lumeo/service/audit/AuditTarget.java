@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// What `audit list --target` names. No system is asked, so what is deleted is found too.
 ///
 /// @param configuration whose record is read
-/// @param reasonPrefix how the records of its system begin; empty if it names no system
+/// @param system the name of its storage system; empty for any
 /// @param path an address without its SYSTEM, a uuid, or another object as the records have it
-record AuditTarget(Configuration configuration, String reasonPrefix, String path) {
+record AuditTarget(Configuration configuration, String system, String path) {
   /// @param text as it was typed; null gives null
   static @Nullable AuditTarget of(@Nullable String text, LocalContext context)
       throws StorageFailure, IOException {
@@ -31,7 +31,7 @@ record AuditTarget(Configuration configuration, String reasonPrefix, String path
           "--target names only a system; write a volume, snapshot or pool after the ':'");
     }
     var system = context.covered(text.substring(0, colon));
-    return new AuditTarget(system.configuration(), system.host() + ": ", text.substring(colon + 1));
+    return new AuditTarget(system.configuration(), system.host(), text.substring(colon + 1));
   }
 
   /// What records may call it. They have the path of a pool, but only the own name of a volume or
@@ -49,7 +49,8 @@ record AuditTarget(Configuration configuration, String reasonPrefix, String path
   ///
   /// @param naming the records that mention those
   Stream<String> objects(List<String> names, List<Line> naming) {
-    var own = naming.stream().filter(line -> line.reason().startsWith(reasonPrefix)).toList();
+    var own =
+        naming.stream().filter(line -> system.isEmpty() || line.system().equals(system)).toList();
     return Stream.concat(
         Stream.of(path), names.stream().flatMap(name -> AuditNames.uuids(name, own)));
   }
