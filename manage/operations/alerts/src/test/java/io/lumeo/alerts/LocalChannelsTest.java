@@ -43,7 +43,8 @@ class LocalChannelsTest {
       assertThat(firing.at("/labels/pool").isMissingNode()).isTrue();
       assertThat(firing.get("startsAt").stringValue()).isEqualTo("2026-03-01T11:58:30Z");
       assertThat(firing.get("endsAt").stringValue()).isEqualTo("2026-03-01T12:05:00Z");
-      assertThat(firing.at("/annotations/next_steps").stringValue()).contains("snapshot extend");
+      assertThat(firing.at("/annotations/next_steps").stringValue())
+          .contains("extend-snapshot-store");
       assertThat(json.get(1).get("endsAt").stringValue()).isEqualTo("2026-03-01T12:00:00Z");
     }
   }

@@ -109,7 +109,7 @@ class SmtpChannelTest {
     var text = part(letter, 0);
     assertThat(text)
         .contains("the origin is not harmed")
-        .contains("snapshot extend vg0/snäp<b> 2G");
+        .contains("extend-snapshot-store vg0/snäp<b> 2G");
     assertThat(part(letter, 1)).contains("snäp&lt;b&gt;").doesNotContain("<b>");
   }
 
