@@ -28,7 +28,7 @@ module io.lumeo.cli {
       info.picocli;
 
   provides io.lumeo.pools.PoolCommandFormatter with
-      io.lumeo.cli.CliPoolCommandFormatter;
+      io.lumeo.cli.pools.CliPoolCommandFormatter;
   provides io.lumeo.problem.CommandFormatter with
       io.lumeo.cli.CliCommandFormatter;
 }

@@ -1,4 +1,4 @@
-package io.lumeo.cli;
+package io.lumeo.cli.pools;
 
 import io.lumeo.pools.PoolAction;
 import io.lumeo.pools.PoolAction.Clone;
