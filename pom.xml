@@ -19,31 +19,21 @@
   <!-- The folder listing is the architecture: see ARCHITECTURE.md. -->
   <modules>
     <module>base/problem</module>
-    <module>engine/block</module>
-    <module>base/format</module>
-    <module>manage/commands</module>
-    <module>manage/storage</module>
-    <module>cluster/protocol</module>
-    <module>quality/testing</module>
+    <module>base/block</module>
+    <module>base/common</module>
+    <module>base/commands</module>
+
     <module>engine/persistent-data</module>
     <module>engine/thin</module>
-    <module>manage/lvm</module>
-    <module>manage/copies</module>
-    <module>manage/buckets</module>
-    <module>manage/pools</module>
-    <module>manage/ceph</module>
-    <module>manage/operations/state</module>
-    <module>manage/operations/policies</module>
-    <module>manage/operations/forecasts</module>
-    <module>manage/operations/configuration</module>
-    <module>manage/operations/audit</module>
-    <module>manage/operations/alerts</module>
-    <module>manage/operations/reports</module>
-    <module>manage/operations/doctor</module>
-    <module>manage/operations/agent</module>
-    <module>manage/operations/tuning</module>
-    <module>access/nbd</module>
-    <module>access/http</module>
+
+    <module>net/nbd</module>
+    <module>net/http</module>
+
+    <module>storage/model</module>
+    <module>storage/copies</module>
+    <module>storage/buckets</module>
+
+    <module>cluster/protocol</module>
     <module>cluster/metadata</module>
     <module>cluster/master</module>
     <module>cluster/erasure</module>
@@ -55,17 +45,35 @@
     <module>cluster/api</module>
     <module>cluster/backup</module>
     <module>cluster/consensus</module>
-    <module>access/s3</module>
-    <module>access/fuse</module>
+    <module>cluster/s3</module>
+    <module>cluster/fuse</module>
     <module>cluster/node</module>
-    <module>cluster/driver</module>
-    <module>access/accounts</module>
-    <module>access/oidc</module>
-    <module>manage/operations/service</module>
-    <module>access/rest</module>
-    <module>access/cli</module>
-    <module>access/console</module>
-    <module>server</module>
+
+    <module>drivers/lvm</module>
+    <module>drivers/pools</module>
+    <module>drivers/ceph</module>
+    <module>drivers/cluster</module>
+
+    <module>operations/state</module>
+    <module>operations/policies</module>
+    <module>operations/forecasts</module>
+    <module>operations/configuration</module>
+    <module>operations/audit</module>
+    <module>operations/alerts</module>
+    <module>operations/reports</module>
+    <module>operations/doctor</module>
+    <module>operations/agent</module>
+    <module>operations/tuning</module>
+    <module>operations/accounts</module>
+    <module>operations/oidc</module>
+    <module>operations/service</module>
+
+    <module>app/rest</module>
+    <module>app/cli</module>
+    <module>app/console</module>
+    <module>app/server</module>
+
+    <module>quality/testing</module>
     <module>quality/simulation</module>
     <module>quality/compatibility</module>
     <module>quality/analysis</module>
@@ -346,7 +354,7 @@
       </dependency>
       <dependency>
         <groupId>io.lumeo</groupId>
-        <artifactId>format</artifactId>
+        <artifactId>common</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

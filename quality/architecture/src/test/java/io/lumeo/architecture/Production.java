@@ -13,6 +13,11 @@ import java.util.function.Predicate;
 /// What the rules look at: the compiled main classes of every module, and the sources they came
 /// from.
 final class Production {
+  /// The top-level directories, lowest first.
+  static final List<String> LAYERS =
+      List.of(
+          "base", "engine", "net", "storage", "cluster", "drivers", "operations", "app", "quality");
+
   static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 
   /// Every main class of every module; tests and what JMH generates are free to do as they must.
@@ -26,9 +31,7 @@ final class Production {
   /// The modules, as folders with main sources.
   static List<Path> modules() {
     var modules = new ArrayList<Path>();
-    for (var parent :
-        List.of(
-            "base", "engine", "manage", "manage/operations", "cluster", "access", "quality", ".")) {
+    for (var parent : LAYERS) {
       for (var folder : list(ROOT.resolve(parent))) {
         if (Files.isDirectory(sources(folder))) {
           modules.add(folder.normalize());

@@ -64,7 +64,7 @@ class ServiceLayerTest {
   @Test
   void theCliRequiresOnlyTheServiceModule() throws IOException {
     var descriptor =
-        Files.readAllLines(Production.ROOT.resolve("access/cli/src/main/java/module-info.java"));
+        Files.readAllLines(Production.ROOT.resolve("app/cli/src/main/java/module-info.java"));
     assertThat(descriptor)
         .filteredOn(line -> line.matches(" *requires.* io.lumeo.*"))
         .containsExactly("  requires transitive io.lumeo.service;");

@@ -61,20 +61,20 @@ class TestSelectionTest {
 
   @Test
   void aSourceAffectsItsModuleThoseThatUseItAndWhatProvesThem() {
-    assertThat(affectedBy("access/nbd/src/main/java/io/lumeo/nbd/NbdServer.java"))
-        .contains("module access/nbd", "module access/rest", "module access/cli", "module server")
+    assertThat(affectedBy("net/nbd/src/main/java/io/lumeo/nbd/NbdServer.java"))
+        .contains("module net/nbd", "module app/rest", "module app/cli", "module app/server")
         .contains("test QemuReadsOurExportIT", "test MountIT")
-        .doesNotContain("module engine/thin", "module manage/lvm", "test LvmGrowthIT")
-        .isEqualTo(affectedBy("access/nbd/pom.xml"));
+        .doesNotContain("module engine/thin", "module drivers/lvm", "test LvmGrowthIT")
+        .isEqualTo(affectedBy("net/nbd/pom.xml"));
   }
 
   @Test
   void aTestAffectsItsModuleAloneAndAFixtureThoseThatUseIt() {
-    assertThat(affectedBy("manage/lvm/src/test/java/io/lumeo/lvm/GuardsTest.java"))
-        .contains("module manage/lvm")
-        .doesNotContain("module server", "test LvmGrowthIT");
-    assertThat(affectedBy("manage/lvm/src/test/java/io/lumeo/lvm/SimulatedHost.java"))
-        .contains("module manage/operations/agent", "module server");
+    assertThat(affectedBy("drivers/lvm/src/test/java/io/lumeo/lvm/GuardsTest.java"))
+        .contains("module drivers/lvm")
+        .doesNotContain("module app/server", "test LvmGrowthIT");
+    assertThat(affectedBy("drivers/lvm/src/test/java/io/lumeo/lvm/SimulatedHost.java"))
+        .contains("module operations/agent", "module app/server");
     assertThat(affectedBy(COMPATIBILITY + "/src/test/java/io/lumeo/compatibility/GroupOnDisk.java"))
         .contains("test LvmGrowthIT")
         .doesNotContain("test QemuReadsOurExportIT");
@@ -85,15 +85,14 @@ class TestSelectionTest {
     assertThat(affectedBy("docs/manual/lvm.md")).contains("test EveryCommandAboutHostsIT");
     assertThat(affectedBy("docs/manual/pools.md")).contains("test EveryCommandInTheDocsIT");
     assertThat(affectedBy("docs/handbook.md")).contains("test HandbookIT");
-    assertThat(affectedBy("docs/grafana/lumeo-pool.json"))
-        .contains("module manage/operations/alerts");
+    assertThat(affectedBy("docs/grafana/lumeo-pool.json")).contains("module operations/alerts");
     assertThat(affectedBy("docs/design/locking.md")).isEqualTo(affectedBy(""));
   }
 
   @Test
   void aFileThatNoRuleKnowsAffectsEverything() throws IOException {
     assertThat(affectedBy("something/new"))
-        .contains("module engine/block", "module access/console")
+        .contains("module base/block", "module app/console")
         .containsAll(testsOf(COMPATIBILITY).stream().map(test -> "test " + nameOf(test)).toList())
         .isEqualTo(affectedBy("pom.xml"));
   }

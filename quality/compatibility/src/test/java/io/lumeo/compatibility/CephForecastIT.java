@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CephForecastIT {
   private static final Instant NOW = Instant.parse("2026-03-31T00:00:00Z");
   private static final String RECORDED =
-      "manage/ceph/src/test/resources/io/lumeo/ceph/ceph18.transcript";
+      "drivers/ceph/src/test/resources/io/lumeo/ceph/ceph18.transcript";
   private static final int HOURS = 14 * 24;
 
   @Test

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The web console in a real browser before a real cluster. What is looked at and done there is in
-/// `access/console/src/test/browser/cluster`; with `-Drewrite=true` it makes the manual's picture
+/// `app/console/src/test/browser/cluster`; with `-Drewrite=true` it makes the manual's picture
 /// anew.
 @Nightly
 @Order(8)
 @Tag("console")
-@Tag("driver")
+@Tag("cluster")
 @Tag("master")
 class ClusterInChromiumIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
@@ -59,7 +59,7 @@ class ClusterInChromiumIT {
               .formatted(folder, cluster.credentials()));
       try (var _ = LumeoUp.in(folder)) {
         var browser =
-            Tool.of(List.of(ROOT.resolve("access/console/build").toString()))
+            Tool.of(List.of(ROOT.resolve("app/console/build").toString()))
                 .with("LUMEO_DIR", folder.toString())
                 .with("LUMEO_CLUSTER", "east")
                 .with("NO_COLOR", "1")

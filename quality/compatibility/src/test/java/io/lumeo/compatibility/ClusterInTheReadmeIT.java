@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("network")
 @Tag("consensus")
 @Tag("node")
-@Tag("driver")
+@Tag("cluster")
 class ClusterInTheReadmeIT {
   private static final String UP = "lumeo cluster up cluster";
 

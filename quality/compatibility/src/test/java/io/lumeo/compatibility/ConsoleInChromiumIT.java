@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The web console in a real browser before a real `lumeo up`. What is looked at and done there is
-/// in `access/console/src/test/browser`; with `-Drewrite=true` it makes the manual's pictures anew.
+/// in `app/console/src/test/browser`; with `-Drewrite=true` it makes the manual's pictures anew.
 @Order(9)
 @Tag("console")
 @Tag("rest")
@@ -56,7 +56,7 @@ class ConsoleInChromiumIT {
     try (var provider = OpenIdProvider.start();
         var _ = LumeoUp.in(vouchedBy(provider, folder), withFakeDrivers(drivers))) {
       var browser =
-          Tool.of(List.of(ROOT.resolve("access/console/build").toString()))
+          Tool.of(List.of(ROOT.resolve("app/console/build").toString()))
               .with("LUMEO_DIR", folder.toString())
               .with("LUMEO_ARCHIVE", archive.toString())
               .with("NO_COLOR", "1")

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("copies")
 @Tag("pools")
 @Tag("lvm")
-@Tag("driver")
+@Tag("cluster")
 @Tag("ceph")
 class DriverContractIT {
   @TempDir(factory = InMemory.class)

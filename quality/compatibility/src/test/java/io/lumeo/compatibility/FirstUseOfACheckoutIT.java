@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("bin")
 class FirstUseOfACheckoutIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
-  private static final Path BUILT = ROOT.resolve("server/target/lumeo");
+  private static final Path BUILT = ROOT.resolve("app/server/target/lumeo");
   private static final List<String> FOLDERS =
       List.of("engine", "manage", "cluster", "access", "server", "quality");
 
@@ -84,7 +84,7 @@ class FirstUseOfACheckoutIT {
         #!/usr/bin/env bash
         set -e
         echo "$@" >>%1$s
-        [ -d server/target/lumeo/lib ] || cp -r %2$s/lib %2$s/jvm %2$s/log*.* server/target/lumeo
+        [ -d app/server/target/lumeo/lib ] || cp -r %2$s/lib %2$s/jvm %2$s/log*.* app/server/target/lumeo
         """
             .formatted(calls, BUILT));
   }
@@ -92,9 +92,9 @@ class FirstUseOfACheckoutIT {
   /// Its cache is not made: the next test looks at that of this checkout, made the same way.
   @Test
   void theRealMavenBuildsWhatServes() throws IOException {
-    var console = Path.of("access/console/node_modules"); // what npm has brought once
+    var console = Path.of("app/console/node_modules"); // what npm has brought once
     Files.createSymbolicLink(checkout.resolve(console), ROOT.resolve(console));
-    var app = Files.createDirectories(checkout.resolve("server/target/lumeo"));
+    var app = Files.createDirectories(checkout.resolve("app/server/target/lumeo"));
     var triedAlready = Files.createFile(app.resolve("aot-%s.log".formatted(Runtime.version())));
     Files.setLastModifiedTime(triedAlready, FileTime.from(Instant.now().plus(Duration.ofDays(1))));
     var lumeo =
@@ -104,12 +104,11 @@ class FirstUseOfACheckoutIT {
             .within(Timeouts.LONG_JOB);
 
     assertThat(lumeo.run("--version").expectSuccess().stdout()).startsWith("lumeo ");
-    assertThat(checkout.resolve("server/target/product/test-classes")).doesNotExist();
-    assertThat(checkout.resolve("server/target/classes"))
+    assertThat(checkout.resolve("app/server/target/product/test-classes")).doesNotExist();
+    assertThat(checkout.resolve("app/server/target/classes"))
         .as("what a check compiles")
         .doesNotExist();
-    assertThat(checkout.resolve("access/console/target/classes/io/lumeo/console/index.html"))
-        .exists();
+    assertThat(checkout.resolve("app/console/target/classes/io/lumeo/console/index.html")).exists();
 
     var pool = scratch.resolve("pool");
     try (var server = lumeo.start("up", pool, "--rest", "0")) {
@@ -146,7 +145,7 @@ class FirstUseOfACheckoutIT {
         echo once >>%1$s
         until [ "$(wc -l <%1$s)" -gt 1 ] || grep -q -- "-> FLOCK .*:$(stat -c %%i %2$s) " /proc/locks; do :; done
         """
-            .formatted(trainings, checkout.resolve("server/target/lumeo")));
+            .formatted(trainings, checkout.resolve("app/server/target/lumeo")));
 
     var other = CompletableFuture.supplyAsync(() -> lumeo.run("--version"));
     lumeo.run("--version").expectSuccess();
@@ -158,7 +157,7 @@ class FirstUseOfACheckoutIT {
   /// The web console needs npm to be built; everything else does not need the console.
   @Test
   void withoutNpmItIsBuiltWithoutTheConsoleAndSaysSo() throws IOException {
-    var build = checkout.resolve("access/console/build").toString();
+    var build = checkout.resolve("app/console/build").toString();
     var withoutNpm = Files.createDirectory(scratch.resolve("without-npm"));
     for (var program : List.of("bash", "dirname", "env", "find", "mkdir", "rm")) {
       Files.createSymbolicLink(
@@ -181,7 +180,7 @@ class FirstUseOfACheckoutIT {
     buildWithoutTraining();
     touch(checkout.resolve("server"), "src/main");
     assertThat(counting().run("--version").expectSuccess().stdout()).startsWith("lumeo ");
-    assertThat(calls).hasContent("-B -T 1C -Dproduct -pl server -am package");
+    assertThat(calls).hasContent("-B -T 1C -Dproduct -pl app/server -am package");
     counting().run("--version").expectSuccess();
     assertThat(builds()).isEqualTo(1);
 
@@ -209,7 +208,7 @@ class FirstUseOfACheckoutIT {
       builds++;
       assertThat(builds()).as("builds after a change in " + folder).isEqualTo(builds);
     }
-    var page = checkout.resolve("access/console/src/main/web/console.tsx");
+    var page = checkout.resolve("app/console/src/main/web/console.tsx");
     Files.setLastModifiedTime(page, FileTime.from(Instant.now()));
     counting().run("--version").expectSuccess();
     builds++;
@@ -239,7 +238,7 @@ class FirstUseOfACheckoutIT {
 
   /// What was built, but for what makes its cache: so no time goes into one.
   private void buildWithoutTraining() throws IOException {
-    var built = Files.createDirectories(checkout.resolve("server/target/lumeo"));
+    var built = Files.createDirectories(checkout.resolve("app/server/target/lumeo"));
     Tool.named("cp")
         .run(
             "-r",
@@ -285,7 +284,7 @@ class FirstUseOfACheckoutIT {
 
   /// The one file of what was built whose name begins and ends so.
   private Path only(String end, String begin) throws IOException {
-    try (var files = Files.walk(checkout.resolve("server/target/lumeo"))) {
+    try (var files = Files.walk(checkout.resolve("app/server/target/lumeo"))) {
       var found =
           files
               .filter(file -> file.getFileName().toString().startsWith(begin))

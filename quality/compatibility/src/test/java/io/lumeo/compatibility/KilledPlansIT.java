@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A process that changes real LVM is killed in the middle of its plan. The next one finds the
 /// plan, knows how far it had come, and finishes it or takes it back.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("storage")
+@Tag("model")
 @Tag("lvm")
 class KilledPlansIT {
   private static final String KEY = "/run/cryptsetup-keys.d/secret.key";

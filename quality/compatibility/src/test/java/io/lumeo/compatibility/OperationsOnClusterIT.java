@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The operations suite on a real cluster in this process. Its volumes are written over NBD, and
 /// what the suite calls a file is a block of the volume here.
-@Tag("driver")
+@Tag("cluster")
 @Tag("node")
 @Tag("policies")
 class OperationsOnClusterIT extends OperationsSuite {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Runs every command of the README, from `lumeo up` on; those of a cluster take longer, and have a
 /// test of their own.
-@Tag("format")
+@Tag("common")
 @Tag("readme")
 class ReadmeIT {
   @Test

@@ -151,7 +151,7 @@ class ScriptsIT {
 
     for (var file : List.of("jvm/common.options", "jvm/" + role + ".options")) {
       assertThat(arguments).contains("@" + scratch.resolve("lumeo").resolve(file));
-      assertThat(Repository.path(Path.of("server/src/main/lumeo", file)))
+      assertThat(Repository.path(Path.of("app/server/src/main/lumeo", file)))
           .content()
           .doesNotContain("TieredStopAtLevel");
     }
@@ -161,8 +161,8 @@ class ScriptsIT {
   void withoutMavenACheckoutSaysWhatToInstall() throws IOException {
     jdk("root/opt/jdk-25", "25.0.1+8");
     var checkout = installed().getParent().getParent();
-    var sources = Files.createDirectories(checkout.resolve("server/src"));
-    var build = Path.of("server/build-if-needed");
+    var sources = Files.createDirectories(checkout.resolve("app/server/src"));
+    var build = Path.of("app/server/build-if-needed");
     Files.copy(Repository.path(build), checkout.resolve(build));
 
     var outcome = run(checkout.resolve("bin/lumeo"), root(), "up").expectExit(1);
@@ -295,7 +295,7 @@ class ScriptsIT {
     Files.writeString(scratch.resolve("quality/rig/packages.txt"), "# nothing\n");
     Files.writeString(scratch.resolve(".gitignore"), "programs\ntarget\n");
     program(scratch.resolve("quality/rig/fetch-tools"), "exit 0");
-    program(scratch.resolve("access/console/build"), "exit 0");
+    program(scratch.resolve("app/console/build"), "exit 0");
     var tests = scratch.resolve("engine/persistent-data/src/test/java/io/lumeo/persistentdata");
     Files.createFile(Files.createDirectories(tests).resolve("BTreeTest.java"));
     program(

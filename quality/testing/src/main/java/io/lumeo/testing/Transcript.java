@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 /// ```
 public final class Transcript {
   /// Where the recordings of LVM hosts are kept.
-  private static final Path LVM_HOSTS = Path.of("manage/lvm/src/test/resources/io/lumeo/lvm");
+  private static final Path LVM_HOSTS = Path.of("drivers/lvm/src/test/resources/io/lumeo/lvm");
 
   private final Map<String, CommandResult> answers = new LinkedHashMap<>();
 

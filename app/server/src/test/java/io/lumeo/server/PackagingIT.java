@@ -1,0 +1,157 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// What a distribution installs beside the program.
+class PackagingIT {
+  private static final Path UNITS = Path.of(System.getProperty("lumeo.root"), "packaging/systemd");
+  private static final Path UNIT = UNITS.resolve("lumeo-agent.service");
+  private static final Path SERVER = UNITS.resolve("lumeo-server.service");
+
+  @TempDir Path folder;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lumeo-agent.service", "lumeo-server.service", "lumeo-helper.service"})
+  void systemdUnderstandsTheUnits(String name) throws IOException, InterruptedException {
+    var unit = folder.resolve(name);
+    // Neither the program nor its user is where it will be; systemd looks for them.
+    Files.writeString(
+        unit,
+        Files.readString(UNITS.resolve(name))
+            .replace("/usr/lib/lumeo/bin/lumeo", "/bin/true")
+            .replaceAll("(?m)^(User|Group)=lumeo$", "$1=root"));
+    var verify =
+        new ProcessBuilder("systemd-analyze", "verify", "--man=no", unit.toString())
+            .redirectErrorStream(true)
+            .start();
+    var said = new String(verify.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(verify.waitFor()).as(said).isZero();
+    assertThat(said.lines().filter(line -> line.contains(name))).isEmpty();
+  }
+
+  /// The drop-in that they share is found by the beginning of their names.
+  @ParameterizedTest
+  @ValueSource(strings = {"master", "datanode", "gateway", "master@", "datanode@", "gateway@"})
+  void theUnitsOfAClusterAreUnderstoodAndConfined(String role)
+      throws IOException, InterruptedException {
+    var name = "lumeofs-%s.service".formatted(role);
+    var shared = Path.of("lumeofs-.service.d", "node.conf");
+    Files.createDirectory(folder.resolve(shared).getParent());
+    Files.copy(UNITS.resolve(shared), folder.resolve(shared));
+    var bin = UNITS.resolve("../../bin").toRealPath().toString();
+    var text = Files.readString(UNITS.resolve(name)).replace("/usr/lib/lumeo/bin", bin);
+    var unit = Files.writeString(folder.resolve(name.replace("@", "@one")), text);
+
+    var verified = Tool.named("systemd-analyze").run("verify", "--man=no", unit).expectSuccess();
+
+    assertThat(verified.stderr()).doesNotContain("lumeofs-");
+    checkExposure(unit, 16);
+  }
+
+  /// Only the plain units are booted by a test.
+  @ParameterizedTest
+  @ValueSource(strings = {"master", "datanode", "gateway"})
+  void aTemplateDiffersFromItsUnitOnlyInTheNameOfTheNode(String role) throws IOException {
+    var template = Files.readString(UNITS.resolve("lumeofs-%s@.service".formatted(role)));
+
+    assertThat(UNITS.resolve("lumeofs-%s.service".formatted(role)))
+        .hasContent(template.replace(" %i\n", "\n").replace("/%i.yaml", "/" + role + ".yaml"));
+  }
+
+  /// What is left is what LVM and its file systems need, as the unit says: 5.8 of 10 is the most.
+  @Test
+  void whatTheAgentCanDoWithoutIsTakenFromIt() throws IOException, InterruptedException {
+    checkExposure(UNIT, 58);
+  }
+
+  @Test
+  void theHelperHasNoMoreThanTheAgent() throws IOException, InterruptedException {
+    checkExposure(UNITS.resolve("lumeo-helper.service"), 57);
+  }
+
+  /// What others reach needs neither devices nor rights.
+  @Test
+  void theServerCanDoNothingButServe() throws IOException, InterruptedException {
+    checkExposure(SERVER, 15);
+    assertThat(Files.readString(SERVER))
+        .contains("lumeo serve --config /etc/lumeo/lumeo.yaml")
+        .contains("User=lumeo");
+  }
+
+  private static void checkExposure(Path unit, int most) throws IOException, InterruptedException {
+    var security =
+        new ProcessBuilder(
+                "systemd-analyze",
+                "security",
+                "--offline=true",
+                "--threshold=" + most,
+                "--no-pager",
+                unit.toString())
+            .redirectErrorStream(true)
+            .start();
+    var said = new String(security.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(security.waitFor()).as(said).isZero();
+    assertThat(said).contains("Overall exposure level for " + unit.getFileName());
+  }
+
+  @Test
+  void theUnitCallsACommandThatThereIs() throws IOException {
+    assertThat(Files.readString(UNIT))
+        .contains("lumeo agent --config /etc/lumeo/lumeo.yaml")
+        .contains("ExecReload=/bin/kill -HUP $MAINPID");
+  }
+
+  /// The playbook makes that folder as root, and the nodes' user must not read it.
+  @Test
+  void theBackupsRunAsRootWithTheAdministratorsFolderOfThePlaybook() throws IOException {
+    var packaging = UNITS.resolve("..");
+    var named =
+        Pattern.compile("lumeofs_admin_folder: (\\S+)")
+            .matcher(Files.readString(packaging.resolve("ansible/lumeofs.yaml")));
+    assertThat(named.find()).isTrue();
+
+    assertThat(Files.readAllLines(packaging.resolve("cron/lumeofs-backup")))
+        .contains("LUMEO_DIR=" + named.group(1))
+        .filteredOn(line -> line.matches("\\d.*"))
+        .hasSize(3)
+        .allMatch(job -> job.split(" ", -1)[5].equals("root"));
+    for (var script : List.of("backup_metadata.sh", "backup_data.sh")) {
+      assertThat(packaging.resolve("scripts").resolve(script))
+          .content()
+          .contains("${LUMEO_DIR:-%s}".formatted(named.group(1)));
+    }
+  }
+
+  @Test
+  void aBuildLeavesNoJarOfAnEarlierOne() throws IOException, InterruptedException {
+    var lib = Files.createDirectory(folder.resolve("lib"));
+    var current = Files.createFile(lib.resolve("json-core-2.jar"));
+    var cache = Files.createFile(folder.resolve("server.aot"));
+    prune("repository/json-core-2.jar");
+    assertThat(cache).exists();
+
+    Files.createFile(lib.resolve("json-core-1.jar"));
+    Files.createFile(lib.resolve("core-2.jar"));
+    prune("repository/json-core-2.jar:repository/other.jar");
+    assertThat(lib.toFile().listFiles()).containsExactly(current.toFile());
+    assertThat(cache).doesNotExist();
+  }
+
+  private void prune(String classPath) throws IOException, InterruptedException {
+    var script = Path.of(System.getProperty("lumeo.root"), "app/server/prune-lib");
+    var process = new ProcessBuilder(script.toString(), folder.toString(), classPath).start();
+    assertThat(process.waitFor()).isZero();
+  }
+}

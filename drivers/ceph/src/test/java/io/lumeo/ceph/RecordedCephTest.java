@@ -1,0 +1,73 @@
+package io.lumeo.ceph;
+
+import static io.lumeo.ceph.Client.MIB;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.lumeo.commands.Commands;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Usage;
+import io.lumeo.testing.Repository;
+import io.lumeo.testing.Transcript;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The driver reads what real programs of Ceph 16 and 18 have answered. [RealCephIT] records that.
+class RecordedCephTest {
+  static final String POOL = "example";
+
+  static Path fileOf(String release) {
+    return Repository.root()
+        .resolve(
+            "drivers/ceph/src/test/resources/io/lumeo/ceph/ceph%s.transcript".formatted(release));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"16", "18"})
+  void theExampleIsUnderstood(String release, @TempDir Path state) throws Exception {
+    expectTheExample(Transcript.read(fileOf(release)).replay(), state);
+  }
+
+  /// Of the pool that [RealCephIT] makes.
+  static void expectTheExample(Commands host, Path state) throws StorageFailure {
+    var ceph = Client.of(host, Map.of("pools", POOL), state, InstantSource.fixed(Instant.EPOCH));
+    var diagnosis =
+        ceph.system()
+            .diagnose(inventory -> new Advisor(inventory, ceph.system()::preview, List.of()));
+    var seen = diagnosis.inventory();
+    var names = new NameResolver(seen);
+    var golden = names.volume("golden");
+    var base = names.snapshot("golden@base");
+
+    assertThat(seen.warnings()).isEmpty();
+    assertThat(seen.pools())
+        .extracting(Pool::name, pool -> pool.data().sizeBytes())
+        .containsExactly(tuple(POOL, 256 * MIB), tuple(POOL + "/tenant", 256 * MIB));
+    assertThat(golden.data()).isEqualTo(new Usage(16 * MIB, 8 * MIB));
+    assertThat(golden.attributes().exclusiveBytes()).isEqualTo(4 * MIB);
+    assertThat(base.tags()).containsExactly(Item.PROTECTED);
+    assertThat(base.createdAt()).isNotNull();
+    assertThat(names.volume(POOL + "/tenant/vm").origin()).isEqualTo(base.uuid());
+    assertThat(names.trashed("old").sizeBytes()).isEqualTo(MIB);
+    assertThat(names.volume("ours").tags()).contains("a".repeat(100), OwnTags.MANAGED);
+    assertThat(ceph.system().delta(base.uuid(), null).written())
+        .containsExactly(new Extent(0, 8192));
+    assertThat(diagnosis.problems())
+        .extracting(Problem::code, Problem::subject)
+        .contains(
+            tuple(ProblemCode.FLAG_LEFT_SET, "noout"), tuple(ProblemCode.TOO_FEW_REPLICAS, POOL));
+  }
+}

@@ -1,0 +1,13 @@
+import org.jspecify.annotations.NullMarked;
+
+/// The storage model shared by all drivers.
+@NullMarked
+module io.lumeo.storage {
+  requires transitive io.lumeo.block;
+  requires tools.jackson.core;
+  requires transitive io.lumeo.problem;
+  requires transitive io.lumeo.common;
+  requires static transitive org.jspecify;
+
+  exports io.lumeo.storage;
+}
