@@ -31,7 +31,6 @@
 
     <module>storage/model</module>
     <module>storage/copies</module>
-    <module>storage/buckets</module>
 
     <module>cluster/protocol</module>
     <module>cluster/metadata</module>
@@ -61,11 +60,9 @@
     <module>operations/audit</module>
     <module>operations/alerts</module>
     <module>operations/reports</module>
-    <module>operations/doctor</module>
     <module>operations/agent</module>
     <module>operations/tuning</module>
     <module>operations/accounts</module>
-    <module>operations/oidc</module>
     <module>operations/service</module>
 
     <module>app/rest</module>
@@ -399,11 +396,6 @@
       </dependency>
       <dependency>
         <groupId>io.lumeo</groupId>
-        <artifactId>buckets</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.lumeo</groupId>
         <artifactId>pools</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -449,11 +441,6 @@
       </dependency>
       <dependency>
         <groupId>io.lumeo</groupId>
-        <artifactId>doctor</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.lumeo</groupId>
         <artifactId>tuning</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -480,11 +467,6 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>http</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.lumeo</groupId>
-        <artifactId>oidc</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

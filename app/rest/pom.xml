@@ -30,10 +30,6 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>oidc</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
       <artifactId>pools</artifactId>
     </dependency>
     <dependency>

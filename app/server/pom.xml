@@ -33,7 +33,7 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>buckets</artifactId>
+      <artifactId>copies</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>

@@ -18,7 +18,7 @@
   <dependencies>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>buckets</artifactId>
+      <artifactId>copies</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>

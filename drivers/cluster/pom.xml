@@ -45,5 +45,9 @@
       <artifactId>testing</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>storage</artifactId>
+    </dependency>
   </dependencies>
 </project>

@@ -21,7 +21,7 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>storage</artifactId>
+      <artifactId>common</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -63,10 +63,6 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>doctor</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
       <artifactId>reports</artifactId>
     </dependency>
     <dependency>

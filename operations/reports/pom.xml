@@ -28,5 +28,50 @@
       <artifactId>testing</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>policies</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>lvm</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <!-- SampleReport is a test class of a package that a module has. -->
+              <useModulePath>false</useModulePath>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+  <profiles>
+    <profile>
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>!product</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <!-- SampleReport, the input of LVM's checks. -->
+          <groupId>io.lumeo</groupId>
+          <artifactId>lvm</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

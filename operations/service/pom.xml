@@ -22,11 +22,11 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>buckets</artifactId>
+      <artifactId>copies</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>doctor</artifactId>
+      <artifactId>reports</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>

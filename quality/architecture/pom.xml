@@ -37,11 +37,6 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>doctor</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
       <artifactId>tuning</artifactId>
       <scope>test</scope>
     </dependency>

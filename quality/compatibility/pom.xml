@@ -41,7 +41,7 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>doctor</artifactId>
+      <artifactId>reports</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -20,10 +20,6 @@
       <artifactId>block</artifactId>
     </dependency>
     <dependency>
-      <groupId>tools.jackson.core</groupId>
-      <artifactId>jackson-core</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>common</artifactId>
     </dependency>

@@ -6,7 +6,6 @@ module io.lumeo.rest {
   requires transitive io.lumeo.accounts;
   requires transitive io.lumeo.http;
   requires transitive io.lumeo.service;
-  requires transitive io.lumeo.oidc;
   requires transitive io.lumeo.pools;
   requires transitive io.lumeo.state;
   requires transitive io.lumeo.storage;

@@ -10,7 +10,7 @@ module io.lumeo.server {
   requires transitive io.lumeo.thin;
   requires transitive ch.qos.logback.classic;
   requires transitive ch.qos.logback.core;
-  requires io.lumeo.buckets;
+  requires io.lumeo.copies;
   requires io.lumeo.cluster.node;
   requires transitive org.slf4j;
   requires static transitive org.jspecify;
@@ -18,5 +18,7 @@ module io.lumeo.server {
   exports io.lumeo.server;
 
   opens io.lumeo.server to
+      info.picocli;
+  opens io.lumeo.server.cluster to
       info.picocli;
 }

@@ -4,7 +4,11 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.common {
   requires org.snakeyaml.engine;
+  requires transitive io.lumeo.problem;
+  requires tools.jackson.core;
   requires static transitive org.jspecify;
 
-  exports io.lumeo.format;
+  exports io.lumeo.common.text;
+  exports io.lumeo.common.json;
+  exports io.lumeo.common;
 }

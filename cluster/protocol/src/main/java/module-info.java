@@ -9,4 +9,6 @@ module io.lumeo.cluster.protocol {
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.protocol;
+  exports io.lumeo.cluster.protocol.files;
+  exports io.lumeo.cluster.protocol.status;
 }

@@ -10,4 +10,6 @@ module io.lumeo.s3 {
   requires static transitive org.jspecify;
 
   exports io.lumeo.s3;
+  exports io.lumeo.s3.auth;
+  exports io.lumeo.s3.checksum;
 }

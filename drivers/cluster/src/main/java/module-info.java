@@ -8,6 +8,7 @@ module io.lumeo.cluster.driver {
   requires io.lumeo.cluster.gateway;
   requires io.lumeo.nbd;
   requires transitive io.lumeo.cluster.backup;
+  requires transitive io.lumeo.storage;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.driver;

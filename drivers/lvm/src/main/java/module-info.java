@@ -12,4 +12,18 @@ module io.lumeo.lvm {
 
   opens io.lumeo.lvm to
       io.lumeo.storage;
+  opens io.lumeo.lvm.execution to
+      io.lumeo.storage;
+  opens io.lumeo.lvm.inventory to
+      io.lumeo.storage;
+  opens io.lumeo.lvm.transfer to
+      io.lumeo.storage;
+  opens io.lumeo.lvm.inspection to
+      io.lumeo.storage;
+  opens io.lumeo.lvm.health to
+      io.lumeo.storage;
+  opens io.lumeo.lvm.plan to
+      io.lumeo.storage;
+  opens io.lumeo.lvm.report to
+      io.lumeo.storage;
 }

@@ -8,4 +8,6 @@ module io.lumeo.thin {
   requires static transitive org.jspecify;
 
   exports io.lumeo.thin;
+  exports io.lumeo.thin.volume;
+  exports io.lumeo.thin.repair;
 }

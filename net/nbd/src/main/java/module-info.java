@@ -8,4 +8,7 @@ module io.lumeo.nbd {
   requires static transitive org.jspecify;
 
   exports io.lumeo.nbd;
+  exports io.lumeo.nbd.protocol;
+  exports io.lumeo.nbd.client;
+  exports io.lumeo.nbd.server;
 }

@@ -8,7 +8,9 @@ module io.lumeo.accounts {
   requires java.sql;
   requires password4j;
   requires transitive io.lumeo.http;
+  requires com.nimbusds.jose.jwt;
   requires static transitive org.jspecify;
 
   exports io.lumeo.accounts;
+  exports io.lumeo.accounts.oidc;
 }

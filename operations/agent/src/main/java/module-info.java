@@ -13,7 +13,6 @@ module io.lumeo.agent {
   requires transitive io.lumeo.reports;
   requires transitive io.lumeo.state;
   requires transitive io.lumeo.storage;
-  requires io.lumeo.doctor;
   requires java.sql;
   requires io.lumeo.http;
   requires jdk.unsupported;
@@ -22,4 +21,8 @@ module io.lumeo.agent {
   exports io.lumeo.agent;
   exports io.lumeo.agent.runs;
   exports io.lumeo.agent.watch;
+  exports io.lumeo.agent.change;
+  exports io.lumeo.agent.process;
+  exports io.lumeo.agent.forecast;
+  exports io.lumeo.agent.migration;
 }

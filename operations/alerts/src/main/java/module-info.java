@@ -11,8 +11,10 @@ module io.lumeo.alerts {
   requires jakarta.mail;
   requires java.sql;
   requires re2j;
-  requires io.lumeo.http;
+  requires transitive io.lumeo.http;
   requires static transitive org.jspecify;
 
   exports io.lumeo.alerts;
+  exports io.lumeo.alerts.channel;
+  exports io.lumeo.alerts.metrics;
 }

@@ -12,6 +12,8 @@ module io.lumeo.configuration {
   requires static transitive org.jspecify;
 
   exports io.lumeo.configuration;
+  exports io.lumeo.configuration.syntax;
+  exports io.lumeo.configuration.settings;
 
   uses io.lumeo.storage.StorageDriver;
 }

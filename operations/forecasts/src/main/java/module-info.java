@@ -9,4 +9,5 @@ module io.lumeo.forecasts {
   requires static transitive org.jspecify;
 
   exports io.lumeo.forecasts;
+  exports io.lumeo.forecasts.trend;
 }

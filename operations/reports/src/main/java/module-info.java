@@ -5,7 +5,9 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.reports {
   requires transitive io.lumeo.storage;
   requires transitive io.lumeo.alerts;
+  requires io.lumeo.policies;
   requires static transitive org.jspecify;
 
   exports io.lumeo.reports;
+  exports io.lumeo.reports.doctor;
 }

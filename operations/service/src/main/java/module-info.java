@@ -5,9 +5,9 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.service {
   requires transitive io.lumeo.agent;
-  requires transitive io.lumeo.buckets;
+  requires transitive io.lumeo.copies;
   requires transitive io.lumeo.cluster.driver;
-  requires transitive io.lumeo.doctor;
+  requires transitive io.lumeo.reports;
   requires transitive io.lumeo.lvm;
   requires transitive io.lumeo.pools;
   requires transitive io.lumeo.s3;

@@ -14,4 +14,5 @@ module io.lumeo.testing {
   requires jdk.httpserver;
 
   exports io.lumeo.testing;
+  exports io.lumeo.testing.rig;
 }

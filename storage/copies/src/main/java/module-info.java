@@ -4,7 +4,18 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.copies {
   requires transitive io.lumeo.storage;
+  requires java.xml;
+  requires software.amazon.awssdk.auth;
+  requires software.amazon.awssdk.awscore;
+  requires software.amazon.awssdk.core;
+  requires software.amazon.awssdk.http;
+  requires software.amazon.awssdk.http.apache5;
+  requires software.amazon.awssdk.regions;
+  requires software.amazon.awssdk.retries;
+  requires software.amazon.awssdk.retries.api;
+  requires software.amazon.awssdk.services.s3;
   requires static transitive org.jspecify;
 
   exports io.lumeo.copies;
+  exports io.lumeo.copies.buckets;
 }

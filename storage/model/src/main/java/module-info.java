@@ -4,10 +4,13 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.storage {
   requires transitive io.lumeo.block;
-  requires tools.jackson.core;
   requires transitive io.lumeo.problem;
   requires transitive io.lumeo.common;
   requires static transitive org.jspecify;
 
   exports io.lumeo.storage;
+  exports io.lumeo.storage.plan;
+  exports io.lumeo.storage.naming;
+  exports io.lumeo.storage.content;
+  exports io.lumeo.storage.health;
 }

@@ -1,9 +1,9 @@
 package io.lumeo.cli;
 
+import io.lumeo.common.text.Words;
 import io.lumeo.problem.CommandFormatter;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.Words;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 

@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Records;
 import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;

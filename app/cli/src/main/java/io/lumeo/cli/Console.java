@@ -1,8 +1,8 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.UrlCredentials;
 import io.lumeo.service.Declined;
-import io.lumeo.storage.UrlCredentials;
 import java.io.BufferedReader;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;

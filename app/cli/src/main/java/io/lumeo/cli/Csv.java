@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.storage.Json;
+import io.lumeo.common.json.Json;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.storage.Units;
+import io.lumeo.common.text.Units;
 import java.time.Duration;
 import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;

@@ -1,13 +1,13 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.Suggestions;
+import io.lumeo.common.text.UrlCredentials;
+import io.lumeo.common.text.Words;
 import io.lumeo.service.Declined;
 import io.lumeo.service.SizeChange;
-import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Suggestions;
-import io.lumeo.storage.UrlCredentials;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.naming.Address;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.PrintWriter;

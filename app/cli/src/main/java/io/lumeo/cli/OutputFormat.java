@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Records;
 
 /// How results are printed: for people, or for programs.
 public enum OutputFormat {

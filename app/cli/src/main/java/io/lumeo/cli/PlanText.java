@@ -1,11 +1,11 @@
 package io.lumeo.cli;
 
-import io.lumeo.agent.ChangeResult;
+import io.lumeo.agent.change.ChangeResult;
 import io.lumeo.service.ChangeReport;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Plan;
-import io.lumeo.storage.PlanView;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -1,11 +1,11 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.Words;
 import io.lumeo.service.local.PoolDirectories;
 import io.lumeo.service.local.PoolRef;
 import io.lumeo.service.local.SystemSelector;
 import io.lumeo.service.local.Variables;
-import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.lumeo.cli;
 
-import io.lumeo.format.YamlWriter;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
+import io.lumeo.common.text.YamlWriter;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
-import io.lumeo.storage.Units;
-import io.lumeo.storage.Words;
+import io.lumeo.common.text.Units;
+import io.lumeo.common.text.Words;
 import java.math.BigDecimal;
 import java.util.Locale;
 import java.util.OptionalLong;

@@ -1,8 +1,8 @@
 package io.lumeo.cli;
 
-import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.process.TimeSource;
+import io.lumeo.common.text.Words;
 import io.lumeo.service.ProgressScope;
-import io.lumeo.storage.Words;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.operations.AllCommands;
 import io.lumeo.commands.Commands;
+import io.lumeo.common.json.Json;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.Connections;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.storage.Json;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;

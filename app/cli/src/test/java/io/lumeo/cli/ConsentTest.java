@@ -3,8 +3,8 @@ package io.lumeo.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.MetadataFile;
-import io.lumeo.thin.PoolFiles;
-import io.lumeo.thin.Volumes;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.file.Files;

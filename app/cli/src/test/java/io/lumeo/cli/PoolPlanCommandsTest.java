@@ -3,17 +3,17 @@ package io.lumeo.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.service.client.DirectoryPool;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Change.WithFileSystem;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool.SelfExtension;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.thin.PoolFiles;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Change.WithFileSystem;
+import io.lumeo.storage.plan.Plan;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Volumes;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -199,7 +199,7 @@ class PoolPlanCommandsTest {
   @Test
   void whatIsPurgedIsPurgedByTheCommand() throws Exception {
     system.apply(
-        system.plan(new Change.Trash(uuid("s"), Duration.ZERO)), io.lumeo.storage.Progress.none());
+        system.plan(new Change.Trash(uuid("s"), Duration.ZERO)), io.lumeo.common.Progress.none());
     var trashed =
         system.inventory().volumes().stream()
             .filter(volume -> OwnTags.trashedNameIn(volume.tags()).isPresent())

@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.storage.Json;
+import io.lumeo.common.json.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

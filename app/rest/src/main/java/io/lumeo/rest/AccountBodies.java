@@ -1,9 +1,9 @@
 package io.lumeo.rest;
 
 import io.lumeo.accounts.ApiToken;
+import io.lumeo.accounts.oidc.ProviderReply;
 import io.lumeo.http.Role;
 import io.lumeo.http.Scope;
-import io.lumeo.oidc.ProviderReply;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;

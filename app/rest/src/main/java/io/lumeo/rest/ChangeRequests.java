@@ -1,6 +1,8 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.Sha256;
+import io.lumeo.common.json.Json;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Caller;
@@ -10,8 +12,6 @@ import io.lumeo.http.Role;
 import io.lumeo.http.Route;
 import io.lumeo.http.Router;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Sha256;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.lumeo.rest;
 
+import io.lumeo.common.Sha256;
+import io.lumeo.common.json.Json;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Route;
 import io.lumeo.http.Shape;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Sha256;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.lumeo.rest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;

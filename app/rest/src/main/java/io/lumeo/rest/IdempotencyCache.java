@@ -1,13 +1,13 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.Sha256;
+import io.lumeo.common.json.Json;
 import io.lumeo.http.Answer;
 import io.lumeo.http.HttpProblem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Sha256;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -1,13 +1,13 @@
 package io.lumeo.rest;
 
+import io.lumeo.common.json.Records;
 import io.lumeo.http.Answer;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolView;
-import io.lumeo.storage.Records;
 import io.lumeo.thin.PoolMode;
-import io.lumeo.thin.Volume;
+import io.lumeo.thin.volume.Volume;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;

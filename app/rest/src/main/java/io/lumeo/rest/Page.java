@@ -1,9 +1,9 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.json.Records;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.net.URLEncoder;

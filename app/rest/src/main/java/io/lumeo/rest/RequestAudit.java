@@ -1,5 +1,6 @@
 package io.lumeo.rest;
 
+import io.lumeo.common.json.Json;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Caller;
 import io.lumeo.http.ErrorResponse;
@@ -8,7 +9,6 @@ import io.lumeo.http.Route;
 import io.lumeo.http.Shape;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.service.audit.Difference;
-import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

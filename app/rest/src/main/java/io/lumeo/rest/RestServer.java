@@ -2,6 +2,7 @@ package io.lumeo.rest;
 
 import io.lumeo.accounts.Accounts;
 import io.lumeo.accounts.GroupRoles;
+import io.lumeo.accounts.oidc.Provider;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Authenticator;
@@ -11,7 +12,6 @@ import io.lumeo.http.HttpServer;
 import io.lumeo.http.Route;
 import io.lumeo.http.Router;
 import io.lumeo.http.SlowRequests;
-import io.lumeo.oidc.Provider;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.service.client.Token;
 import io.lumeo.state.Database;

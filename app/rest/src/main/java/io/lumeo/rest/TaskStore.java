@@ -1,10 +1,10 @@
 package io.lumeo.rest;
 
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Records;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;

@@ -1,13 +1,13 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.json.Records;
 import io.lumeo.http.Caller;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.ProgressListener;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.io.InterruptedIOException;

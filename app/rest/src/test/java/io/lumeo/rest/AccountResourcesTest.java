@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Json;
+import io.lumeo.common.json.Json;
+import io.lumeo.storage.plan.Change;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;

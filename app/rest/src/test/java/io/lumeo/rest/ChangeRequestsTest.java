@@ -6,7 +6,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.http.Caller;
 import io.lumeo.http.Role;
 import io.lumeo.thin.Progress;
-import io.lumeo.thin.Volume;
+import io.lumeo.thin.volume.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

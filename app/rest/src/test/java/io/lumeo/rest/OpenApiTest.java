@@ -2,18 +2,18 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.common.json.Records;
 import io.lumeo.http.Answer;
 import io.lumeo.http.OpenApi;
 import io.lumeo.http.Role;
 import io.lumeo.http.Route;
 import io.lumeo.http.Shape;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Delta;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Records;
-import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.content.Delta;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.UnfinishedPlan;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.accounts.GroupRoles;
+import io.lumeo.accounts.oidc.Client;
+import io.lumeo.accounts.oidc.Provider;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.Role;
-import io.lumeo.oidc.Client;
-import io.lumeo.oidc.Provider;
 import io.lumeo.testing.OpenIdProvider;
 import java.net.URI;
 import java.net.http.HttpRequest;

@@ -3,7 +3,7 @@ package io.lumeo.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.service.client.RunningServer;
-import io.lumeo.testing.SmallDisk;
+import io.lumeo.testing.rig.SmallDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.json.Json;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.service.client.Clients;
@@ -11,15 +12,14 @@ import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.client.NetworkNamespace;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.client.Watcher;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Extent;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.thin.Progress;
@@ -62,7 +62,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RestServerTest extends RestServerTestBase {
 
   private Outcome apply(Change change) throws StorageFailure {
-    return remote.apply(remote.plan(change), io.lumeo.storage.Progress.none());
+    return remote.apply(remote.plan(change), io.lumeo.common.Progress.none());
   }
 
   private String uuid(String name) throws IOException {
@@ -146,7 +146,9 @@ class RestServerTest extends RestServerTestBase {
             "[{\"name\":\"c\",\"origin\":\"v\"},{\"name\":\"a\",\"origin\":\"v\"}]");
     assertProblem(none, 409, "'a'");
 
-    assertThat(local.list()).extracting(io.lumeo.thin.Volume::name).containsExactly("a", "b", "v");
+    assertThat(local.list())
+        .extracting(io.lumeo.thin.volume.Volume::name)
+        .containsExactly("a", "b", "v");
     assertThat(send("GET", "/api/v1/systems/local/snapshots?origin=x", "").body()).isEqualTo("[]");
   }
 
@@ -192,7 +194,7 @@ class RestServerTest extends RestServerTestBase {
     assertThat(seen.volumes()).extracting(Volume::name).containsExactly("c", "s", "safety", "v");
     assertThat(seen.volume("pool/s").orElseThrow().tags()).contains("nightly", OwnTags.MANAGED);
     assertThat(remote.usage()).hasSize(5);
-    assertThat(remote.exclusiveBytes(Set.of(uuid("c"), "gone"), io.lumeo.storage.Progress.none()))
+    assertThat(remote.exclusiveBytes(Set.of(uuid("c"), "gone"), io.lumeo.common.Progress.none()))
         .isEqualTo(Map.of(uuid("c"), 0L));
     assertThat(remote.snapshotSpace(local.pool().uuid())).hasSize(2);
     assertThat(remote.delta(uuid("s"), null).written()).containsExactly(new Extent(0, 64 << 10));
@@ -258,9 +260,9 @@ class RestServerTest extends RestServerTestBase {
             List.of(),
             List.of());
 
-    remote.apply(forged, io.lumeo.storage.Progress.none());
+    remote.apply(forged, io.lumeo.common.Progress.none());
 
-    assertThat(local.list()).extracting(io.lumeo.thin.Volume::name).containsExactly("v");
+    assertThat(local.list()).extracting(io.lumeo.thin.volume.Volume::name).containsExactly("v");
     assertProblem(send("POST", "/api/v1/systems/local/plans/other/apply", ""), 409, "plan again");
   }
 
@@ -274,7 +276,7 @@ class RestServerTest extends RestServerTestBase {
     serve(
         new Lent() {
           @Override
-          public void relabel(io.lumeo.thin.Volume volume, String name, Set<String> tags)
+          public void relabel(io.lumeo.thin.volume.Volume volume, String name, Set<String> tags)
               throws IOException {
             if (changes.getAndIncrement() == 0) {
               throw new IllegalStateException("cut, as by a crash");
@@ -287,7 +289,7 @@ class RestServerTest extends RestServerTestBase {
 
     var unfinished = remote.unfinished();
     assertThat(unfinished).extracting(half -> half.plan().change()).containsExactly(complete);
-    assertThat(remote.finish(unfinished.getFirst(), io.lumeo.storage.Progress.none()).result())
+    assertThat(remote.finish(unfinished.getFirst(), io.lumeo.common.Progress.none()).result())
         .isEqualTo(Outcome.Result.DONE);
     assertThat(remote.unfinished()).isEmpty();
     assertThat(OwnTags.isArriving(local.volumes().get("copy").tags())).isFalse();
@@ -305,7 +307,7 @@ class RestServerTest extends RestServerTestBase {
 
     running("test").remove(directory);
 
-    assertThatThrownBy(() -> folder.apply(plan, io.lumeo.storage.Progress.none()))
+    assertThatThrownBy(() -> folder.apply(plan, io.lumeo.common.Progress.none()))
         .isInstanceOf(StorageFailure.Moved.class);
     assertThat(folder.recordsChanges()).isFalse();
   }
@@ -541,7 +543,8 @@ class RestServerTest extends RestServerTestBase {
     serve(
         new Lent() {
           @Override
-          public long trim(io.lumeo.thin.Volume volume, Progress progress) throws IOException {
+          public long trim(io.lumeo.thin.volume.Volume volume, Progress progress)
+              throws IOException {
             return work.run(progress);
           }
         });

@@ -1,6 +1,6 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.PendingChange;
+import io.lumeo.agent.change.PendingChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;

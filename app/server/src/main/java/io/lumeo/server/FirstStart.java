@@ -2,8 +2,8 @@ package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
-import io.lumeo.thin.PoolFiles;
-import io.lumeo.thin.Volumes;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

@@ -3,6 +3,7 @@ package io.lumeo.server;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
+import io.lumeo.server.cluster.NodeLog;
 import java.io.IOException;
 
 /// Logback's console appender, except that while there is a [LogFile] everything goes there and

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicReference;
 ///
 /// Lines wait in memory until [#open], because a server that fails to start must leave its folder
 /// as it was. Thread-safe.
-final class LogFile implements Closeable {
+public final class LogFile implements Closeable {
   static final String NAME = "lumeo.log";
   static final int MAX_BYTES = 4 << 20;
 
@@ -30,7 +30,7 @@ final class LogFile implements Closeable {
   }
 
   /// Takes the log of this process until it is closed.
-  static LogFile begin(Path folder) {
+  public static LogFile begin(Path folder) {
     var log = new LogFile(folder);
     CURRENT.set(Optional.of(log));
     return log;
@@ -41,7 +41,7 @@ final class LogFile implements Closeable {
   }
 
   /// Opens the file and writes what has waited.
-  synchronized void open() throws IOException {
+  public synchronized void open() throws IOException {
     var waiting = out;
     open(false);
     if (waiting instanceof ByteArrayOutputStream lines) {

@@ -5,7 +5,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
-import io.lumeo.storage.UrlCredentials;
+import io.lumeo.common.text.UrlCredentials;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Locale;
@@ -58,7 +58,7 @@ public final class LogLine extends EncoderBase<ILoggingEvent> {
   }
 
   /// In the words of other logs.
-  static String level(Level level) {
+  public static String level(Level level) {
     return level.equals(Level.WARN) ? "warning" : level.toString().toLowerCase(Locale.ROOT);
   }
 

@@ -2,6 +2,8 @@ package io.lumeo.server;
 
 import io.lumeo.accounts.Accounts;
 import io.lumeo.accounts.GroupRoles;
+import io.lumeo.accounts.oidc.Client;
+import io.lumeo.accounts.oidc.Provider;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.EmbeddedAgent;
@@ -12,11 +14,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
-import io.lumeo.configuration.ProviderSettings;
 import io.lumeo.configuration.Secrets;
+import io.lumeo.configuration.settings.ProviderSettings;
 import io.lumeo.http.Role;
-import io.lumeo.oidc.Client;
-import io.lumeo.oidc.Provider;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.rest.Events;
@@ -43,7 +43,7 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /// What looks after storage in this process: an agent over the hosts of a configuration, the pool
 /// that the process has open among them.
-final class Operations implements Closeable {
+public final class Operations implements Closeable {
   private static final Logger LOG = System.getLogger(Operations.class.getName());
 
   private final Path file;
@@ -69,7 +69,7 @@ final class Operations implements Closeable {
 
   /// Opens them for a server, once it has its pool.
   @FunctionalInterface
-  interface Opening {
+  public interface Opening {
     /// Opens them; empty if nothing is managed here.
     Optional<Operations> open(Optional<ServedPool> pool) throws IOException;
 
@@ -85,7 +85,7 @@ final class Operations implements Closeable {
   /// @param configuration what it says
   /// @throws StorageException.Busy if another process looks after the same
   /// @throws StorageException.OutOfSpace if the disk of the state is full and has no reserve
-  static Operations open(
+  public static Operations open(
       Path file, Configuration configuration, ProcessEnvironment around, Optional<ServedPool> pool)
       throws IOException {
     try {

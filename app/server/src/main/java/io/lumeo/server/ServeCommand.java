@@ -1,18 +1,18 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.HeapWatch;
+import io.lumeo.agent.process.HeapWatch;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.pools.PoolFormat;
-import io.lumeo.configuration.ListenAddress;
-import io.lumeo.configuration.ServerSettings;
-import io.lumeo.configuration.ServerSettings.ServedPool;
+import io.lumeo.configuration.settings.ListenAddress;
+import io.lumeo.configuration.settings.ServerSettings;
+import io.lumeo.configuration.settings.ServerSettings.ServedPool;
 import io.lumeo.nbd.SocketAddresses;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

@@ -2,23 +2,23 @@ package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
-import io.lumeo.nbd.Command;
+import io.lumeo.common.json.Records;
 import io.lumeo.nbd.CommandStatistics;
-import io.lumeo.nbd.NbdServer;
 import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.nbd.protocol.Command;
+import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.Serving;
 import io.lumeo.pools.Turn;
 import io.lumeo.service.client.RunningServer;
-import io.lumeo.storage.Records;
 import io.lumeo.thin.PoolEvent;
-import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.Volume;
-import io.lumeo.thin.Volumes;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.Volumes;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -37,7 +37,7 @@ import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 
 /// A pool that this process serves over NBD, on a Unix socket, TCP or both.
-final class ServedPool implements Closeable {
+public final class ServedPool implements Closeable {
   private static final Logger LOG = System.getLogger(ServedPool.class.getName());
 
   private final ServerOptions options;

@@ -1,6 +1,6 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.Standby;
+import io.lumeo.agent.process.Standby;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
 import io.lumeo.http.Route;
@@ -13,7 +13,7 @@ import io.lumeo.service.client.ServedFrom;
 import io.lumeo.service.client.Token;
 import io.lumeo.service.config.PoolConfiguration;
 import io.lumeo.service.server.ServedSystems;
-import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.volume.PoolFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -38,7 +38,7 @@ import java.util.UUID;
 public final class Server implements AutoCloseable {
   /// How often a serving process holds its heap to what is in use: under load, blocks of metadata
   /// come and go by megabytes a second.
-  static final Duration HEAP_WATCHED_EVERY = Duration.ofSeconds(1);
+  public static final Duration HEAP_WATCHED_EVERY = Duration.ofSeconds(1);
 
   private static final Logger LOG = System.getLogger(Server.class.getName());
 
@@ -102,7 +102,7 @@ public final class Server implements AutoCloseable {
   /// Starts one that has no pool itself.
   ///
   /// @param directory where it keeps its token, and what it says of itself; made if there is none
-  static Server start(Path directory, InetSocketAddress rest, Operations.Opening opening)
+  public static Server start(Path directory, InetSocketAddress rest, Operations.Opening opening)
       throws IOException {
     // Private, since whoever could open a file that is locked here could lock it too, and keep
     // everybody waiting.
@@ -227,18 +227,18 @@ public final class Server implements AutoCloseable {
   }
 
   /// Starts operations, if configured. Waiting for the listeners does not include this.
-  void begin() {
+  public void begin() {
     operations.ifPresent(Operations::begin);
     standby = full.map(disk -> Standby.begin(disk.warning()));
   }
 
   /// What it lacks since its start, where, and what to do: one line each.
-  List<String> warnings() {
+  public List<String> warnings() {
     return List.copyOf(warnings);
   }
 
   /// The owner's one-time sign-in link, valid for ten minutes, if there is no other account yet.
-  Optional<String> firstLink() {
+  public Optional<String> firstLink() {
     return operations.flatMap(Operations::firstLink);
   }
 

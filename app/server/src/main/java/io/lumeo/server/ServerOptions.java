@@ -2,10 +2,10 @@ package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.pools.PoolFormat;
+import io.lumeo.common.text.Units;
 import io.lumeo.service.client.RunningServer;
-import io.lumeo.storage.Units;
-import io.lumeo.thin.PoolFiles;
-import io.lumeo.thin.Volumes;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -36,8 +36,8 @@ public record ServerOptions(
     boolean isConfigured) {
   static final String NBD_ADDRESS = "127.0.0.1:10809";
   static final String REST_ADDRESS = "127.0.0.1:9000";
-  static final String FIRST_VOLUME = "vol0";
-  static final long FIRST_VOLUME_BYTES = 10L << 30;
+  public static final String FIRST_VOLUME = "vol0";
+  public static final long FIRST_VOLUME_BYTES = 10L << 30;
 
   /// The path of a Unix socket has to fit `sockaddr_un`, with its final zero.
   private static final int MAX_SOCKET_PATH_BYTES = 107;
@@ -92,7 +92,8 @@ public record ServerOptions(
     }
   }
 
-  static void requireLoopback(String what, InetSocketAddress address) throws StorageException {
+  public static void requireLoopback(String what, InetSocketAddress address)
+      throws StorageException {
     if (!address.getAddress().isLoopbackAddress()) {
       throw new StorageException.Unsupported(
           "%s is not served on %s: beyond this machine it would be open to all; listen on 127.0.0.1,"
@@ -102,7 +103,7 @@ public record ServerOptions(
   }
 
   /// As [#address(String, String)], of REST.
-  static InetSocketAddress address(String text) throws StorageException {
+  public static InetSocketAddress address(String text) throws StorageException {
     return address(text, REST_ADDRESS + " or 9000");
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.HeapWatch;
+import io.lumeo.agent.process.HeapWatch;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
@@ -12,7 +12,7 @@ import io.lumeo.service.StopSignal;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.local.PoolDirectories;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.lumeo.server;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.storage.Json;
+import io.lumeo.common.json.Json;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;

@@ -3,12 +3,12 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.buckets.BucketUrl;
-import io.lumeo.buckets.ObjectStore;
-import io.lumeo.buckets.S3Store;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.node.ClusterFolder;
 import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.copies.buckets.BucketUrl;
+import io.lumeo.copies.buckets.ObjectStore;
+import io.lumeo.copies.buckets.S3Store;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Records;
 import io.lumeo.testing.InMemory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import static io.lumeo.server.ApiClient.part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.commands.Commands;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;

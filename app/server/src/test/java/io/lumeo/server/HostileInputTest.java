@@ -2,9 +2,9 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.common.json.Json;
 import io.lumeo.server.ApiDocument.Operation;
 import io.lumeo.server.SmallServer.Reply;
-import io.lumeo.storage.Json;
 import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -9,7 +9,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.commands.helper.HelperServer;
 import io.lumeo.lvm.SimulatedHost;
-import io.lumeo.nbd.NbdClient;
+import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.Nightly;
 import java.lang.foreign.Arena;
 import java.nio.file.Files;

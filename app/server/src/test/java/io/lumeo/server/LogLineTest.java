@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
-import io.lumeo.storage.Json;
+import io.lumeo.common.json.Json;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -3,8 +3,8 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.service.client.ServerClient;
-import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;

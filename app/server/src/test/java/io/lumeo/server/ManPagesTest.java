@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
+import io.lumeo.common.json.Json;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.storage.Json;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;

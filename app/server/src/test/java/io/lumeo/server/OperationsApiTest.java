@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.common.json.Json;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.storage.Json;
 import io.lumeo.testing.Timeouts;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.nbd.NbdClient;
+import io.lumeo.nbd.client.NbdClient;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

@@ -3,7 +3,7 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.pools.PoolFormat;
-import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.volume.PoolFiles;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

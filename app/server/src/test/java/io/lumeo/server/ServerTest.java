@@ -13,7 +13,7 @@ import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.nbd.Export;
 import io.lumeo.nbd.ExportInfo;
-import io.lumeo.nbd.NbdClient;
+import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
 import io.lumeo.pools.OpenPool;
@@ -21,17 +21,17 @@ import io.lumeo.pools.Serving;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.client.ServedFrom;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Timeouts;
-import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Progress;
-import io.lumeo.thin.Volume;
-import io.lumeo.thin.Volumes;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
@@ -114,7 +114,7 @@ class ServerTest extends ServerTestBase {
               system("here", directory),
               system("there", elsewhere),
               (on, change) ->
-                  on.apply(on.planFromLastLook(change), io.lumeo.storage.Progress.none()));
+                  on.apply(on.planFromLastLook(change), io.lumeo.common.Progress.none()));
       var pool = there.volumes().pool().uuid();
       here.volumes().volumes().createVolume("db", 8 << 20, Set.of(), null, null);
       for (int i = 1; i < 4; i++) {
@@ -134,7 +134,7 @@ class ServerTest extends ServerTestBase {
                 Collections.emptySortedSet(),
                 "copies");
 
-        var copied = copier.copy(wanted, io.lumeo.storage.Progress.none());
+        var copied = copier.copy(wanted, io.lumeo.common.Progress.none());
 
         assertThat(copied.carriedBytes()).isLessThan(1 << 20);
         assertThat(copied.base().isPresent()).isEqualTo(i > 1);

@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.cli.Size;
 import io.lumeo.cli.pools.PoolFormat;
-import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

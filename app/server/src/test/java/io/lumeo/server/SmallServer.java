@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.common.json.Json;
 import io.lumeo.http.Route;
-import io.lumeo.nbd.NbdClient;
+import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Json;
+import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.OpenIdProvider;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;

@@ -9,13 +9,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.commands.Commands;
+import io.lumeo.common.json.Json;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.Connections;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Extent;
-import io.lumeo.storage.Json;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.MemorySystem;
 import io.lumeo.testing.ScriptedCommands;

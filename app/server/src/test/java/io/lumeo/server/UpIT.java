@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.nbd.NbdClient;
+import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.service.client.RunningServer;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;

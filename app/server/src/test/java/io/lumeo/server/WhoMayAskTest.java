@@ -3,9 +3,9 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.common.json.Json;
 import io.lumeo.http.Role;
 import io.lumeo.server.ApiDocument.Operation;
-import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.lumeo.fuse;
 
-import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.Map;

@@ -3,8 +3,8 @@ package io.lumeo.fuse;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.cluster.files.FileStore;
-import io.lumeo.cluster.protocol.FilePage;
-import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FileQuery;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

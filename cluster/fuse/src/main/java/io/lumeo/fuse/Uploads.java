@@ -2,8 +2,8 @@ package io.lumeo.fuse;
 
 import io.lumeo.block.linux.Errno;
 import io.lumeo.cluster.files.FileStore;
-import io.lumeo.cluster.protocol.FileVersion;
-import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.Precondition;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;

@@ -24,7 +24,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.linux.Errno;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.files.Precondition;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Map;

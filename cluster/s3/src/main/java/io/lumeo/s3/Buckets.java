@@ -3,11 +3,11 @@ package io.lumeo.s3;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.FileQuery;
-import io.lumeo.cluster.protocol.FileQuery.Scope;
-import io.lumeo.cluster.protocol.FolderRule;
-import io.lumeo.cluster.protocol.S3Properties;
-import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileQuery.Scope;
+import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.cluster.protocol.files.S3Properties;
+import io.lumeo.cluster.protocol.files.Upload;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.time.Instant;
@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 /// files, or a property that keeps it when it is empty. It is versioned if its folder's rule keeps
 /// versions.
 public final class Buckets {
-  static final String NAME_RULE =
+  public static final String NAME_RULE =
       "the name of a bucket has 3 to 63 small letters, digits, dots and hyphens, with a letter or digit at both ends and beside each dot, and is no IP address";
 
   private static final Pattern NAME =
@@ -37,7 +37,7 @@ public final class Buckets {
     this.clock = clock;
   }
 
-  static boolean isName(String name) {
+  public static boolean isName(String name) {
     return NAME.matcher(name).matches();
   }
 

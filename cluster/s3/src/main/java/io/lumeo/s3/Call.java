@@ -2,10 +2,11 @@ package io.lumeo.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.common.json.Records;
 import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;
-import io.lumeo.storage.Records;
+import io.lumeo.s3.auth.AccessKey;
 
 /// A request whose signature is proved.
 ///

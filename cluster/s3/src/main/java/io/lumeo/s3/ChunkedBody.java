@@ -3,6 +3,8 @@ package io.lumeo.s3;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.s3.S3Exception.Code;
+import io.lumeo.s3.auth.SignatureChain;
+import io.lumeo.s3.checksum.Checksum;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /// Times in headers.
-final class HttpDate {
+public final class HttpDate {
   /// The JDK's RFC 1123 writes a day with one digit, which Go's clients refuse.
   private static final DateTimeFormatter FIXED =
       DateTimeFormatter.ofPattern("EEE, dd MMM uuuu HH:mm:ss 'GMT'", Locale.US)
@@ -21,7 +21,7 @@ final class HttpDate {
   }
 
   /// Empty if it is none.
-  static Optional<Instant> parse(String text) {
+  public static Optional<Instant> parse(String text) {
     try {
       return Optional.of(DateTimeFormatter.RFC_1123_DATE_TIME.parse(text, Instant::from));
     } catch (DateTimeParseException _) {

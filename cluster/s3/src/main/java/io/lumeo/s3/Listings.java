@@ -3,10 +3,10 @@ package io.lumeo.s3;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.cluster.files.FileStore;
-import io.lumeo.cluster.protocol.FilePage;
-import io.lumeo.cluster.protocol.FileQuery;
-import io.lumeo.cluster.protocol.FileQuery.Scope;
-import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileQuery.Scope;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;

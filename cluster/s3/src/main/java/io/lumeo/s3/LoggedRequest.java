@@ -2,6 +2,7 @@ package io.lumeo.s3;
 
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.RequestLog.Kind;
+import io.lumeo.s3.auth.AccessKey;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;

@@ -1,9 +1,10 @@
 package io.lumeo.s3;
 
 import io.lumeo.cluster.files.FileStore;
-import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;
+import io.lumeo.s3.checksum.Checksum;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

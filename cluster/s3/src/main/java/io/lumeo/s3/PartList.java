@@ -1,7 +1,8 @@
 package io.lumeo.s3;
 
-import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.cluster.protocol.files.Upload;
 import io.lumeo.s3.S3Exception.Code;
+import io.lumeo.s3.checksum.Checksum;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;

@@ -1,7 +1,7 @@
 package io.lumeo.s3;
 
-import io.lumeo.cluster.protocol.FileVersion;
-import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.Upload;
 import io.lumeo.s3.S3Exception.Code;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,6 +1,9 @@
 package io.lumeo.s3;
 
 import io.lumeo.s3.S3Exception.Code;
+import io.lumeo.s3.auth.Signature;
+import io.lumeo.s3.auth.SignatureChain;
+import io.lumeo.s3.checksum.Checksum;
 import java.io.IOException;
 import java.io.InputStream;
 import java.security.MessageDigest;
@@ -16,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// The decoded body of a request. It ends only if it is all that the request says of it: length,
 /// signatures, `Content-MD5` and checksum. Otherwise it throws, so whoever stores it stores
 /// nothing.
-final class Payload extends BulkInput {
+public final class Payload extends BulkInput {
   /// Of an object that is put at once, and of a part.
   static final long MAX_BYTES = 5L << 30;
 
@@ -36,7 +39,7 @@ final class Payload extends BulkInput {
   private long countBytes;
   private boolean proved;
 
-  Payload(Request request, SignatureChain chain) throws S3Exception {
+  public Payload(Request request, SignatureChain chain) throws S3Exception {
     this.request = request;
     var mode = request.header(Signature.CONTENT_SHA256).orElse(Signature.UNSIGNED_PAYLOAD);
     signedSha256 = mode.matches("\\p{XDigit}{64}") ? HexFormat.of().parseHex(mode) : null;
@@ -70,7 +73,8 @@ final class Payload extends BulkInput {
   ///
   /// @param wanted is computed even if the request gives none; null for no such
   /// @param then is told the checksum, if there is one, just before the stream ends
-  Payload checksummed(@Nullable Checksum wanted, Consumer<Checksum.Value> then) throws S3Exception {
+  public Payload checksummed(@Nullable Checksum wanted, Consumer<Checksum.Value> then)
+      throws S3Exception {
     algorithm = wanted;
     onChecksum = then;
     var trailer = request.header(TRAILER);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param query decoded
 /// @param headers by their names in lower case; the values of one name are joined by commas
 /// @param body as it was sent; a client that waits for `100 Continue` gets it at the first read
-record Request(
+public record Request(
     String method,
     String path,
     Map<String, String> query,
@@ -24,7 +24,7 @@ record Request(
     InputStream body) {
 
   /// From path and query as they were sent.
-  static Request of(
+  public static Request of(
       String method, String path, String query, Map<String, String> headers, InputStream body)
       throws IOException {
     if (!path.startsWith("/")) {
@@ -34,11 +34,11 @@ record Request(
         method, PercentCoding.decode(path), PercentCoding.parameters(query), headers, body);
   }
 
-  Optional<String> header(String name) {
+  public Optional<String> header(String name) {
     return Optional.ofNullable(headers.get(name));
   }
 
-  Optional<String> parameter(String name) {
+  public Optional<String> parameter(String name) {
     return Optional.ofNullable(query.get(name));
   }
 

@@ -10,11 +10,11 @@ import java.util.Map;
 
 /// A refusal, as S3 tells it. It is an [IOException] so that a body can fail with it while it is
 /// being stored.
-final class S3Exception extends IOException {
+public final class S3Exception extends IOException {
   private static final long serialVersionUID = 1;
 
   /// The error codes of S3 that are used here.
-  enum Code {
+  public enum Code {
     ACCESS_DENIED(403, "AccessDenied"),
     AUTHORIZATION_HEADER_MALFORMED(400, "AuthorizationHeaderMalformed"),
     AUTHORIZATION_QUERY_MALFORMED(400, "AuthorizationQueryParametersError"),
@@ -60,7 +60,7 @@ final class S3Exception extends IOException {
       this.text = text;
     }
 
-    S3Exception because(String message) {
+    public S3Exception because(String message) {
       return new S3Exception(this, message, Map.of());
     }
   }
@@ -76,7 +76,7 @@ final class S3Exception extends IOException {
   }
 
   /// A failure in the terms of S3. What only an operator can use is left to the log.
-  static S3Exception of(Exception failure) {
+  public static S3Exception of(Exception failure) {
     return switch (failure) {
       case S3Exception refusal -> refusal;
       case ReceivedBody.TruncatedException truncated ->
@@ -115,7 +115,7 @@ final class S3Exception extends IOException {
     return Code.INTERNAL_ERROR.because("the request has failed; the gateway's log says why");
   }
 
-  Code code() {
+  public Code code() {
     return code;
   }
 

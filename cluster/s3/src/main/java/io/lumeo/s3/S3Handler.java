@@ -7,6 +7,8 @@ import io.lumeo.http.Exchange;
 import io.lumeo.http.HttpServer;
 import io.lumeo.http.PercentCoding;
 import io.lumeo.s3.S3Exception.Code;
+import io.lumeo.s3.auth.AccessKeys;
+import io.lumeo.s3.auth.Signature;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.System.Logger.Level;

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// Serves the files of a cluster as the objects of S3, with buckets in the path or the host name.
 /// It keeps nothing, so any number of them can stand behind one name.
 ///
-/// A request goes from the [S3Handler], which has its [Signature] proved, to the [Router]. An
-/// operation gets a path only from [Call], which knows what the key may do, and a body only as a
-/// [Payload].
+/// A request goes from the [S3Handler], which has its [io.lumeo.s3.auth.Signature] proved, to the
+/// [Router]. An operation gets a path only from [Call], which knows what the key may do, and a body
+/// only as a [Payload].
 public final class S3Server implements AutoCloseable {
   private final HttpServer server =
       new HttpServer(HttpServer.Profile.FILES, HttpLimits.DEFAULT, Set.of());

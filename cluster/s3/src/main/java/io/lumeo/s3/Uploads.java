@@ -2,11 +2,13 @@ package io.lumeo.s3;
 
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.FileVersion;
-import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.Upload;
 import io.lumeo.http.PercentCoding;
 import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;
+import io.lumeo.s3.checksum.Checksum;
+import io.lumeo.s3.checksum.UploadChecksum;
 import java.io.IOException;
 import java.security.DigestInputStream;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.lumeo.s3;
 
-import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.lumeo.s3;
 
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.FileQuery;
-import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.http.PercentCoding;
 import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;

@@ -1,6 +1,6 @@
 package io.lumeo.s3;
 
-import static io.lumeo.s3.SignatureTest.refused;
+import static io.lumeo.s3.auth.SignatureTest.refused;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,7 +1,7 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
 import io.lumeo.storage.StorageFailure.CommandFailed;
 import java.time.Instant;
 import java.time.LocalDateTime;

@@ -4,7 +4,7 @@ import io.lumeo.commands.Commands;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.VolumeInspector;
+import io.lumeo.storage.content.VolumeInspector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;

@@ -2,18 +2,18 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Draft;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Plan;
-import io.lumeo.storage.PlanBuilder;
-import io.lumeo.storage.PlanId;
+import io.lumeo.common.json.Json;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.VolumeRef;
-import io.lumeo.storage.VolumeUpdate;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanBuilder;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.VolumeUpdate;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

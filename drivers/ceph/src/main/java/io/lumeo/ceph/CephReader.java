@@ -1,10 +1,10 @@
 package io.lumeo.ceph;
 
 import io.lumeo.commands.Command;
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.TimedOut;
-import io.lumeo.storage.Words;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -5,7 +5,7 @@ import io.lumeo.commands.LocalCommands;
 import io.lumeo.commands.SshCommands;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
-import io.lumeo.storage.VolumeInspector;
+import io.lumeo.storage.content.VolumeInspector;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,16 +1,16 @@
 package io.lumeo.ceph;
 
 import io.lumeo.commands.Command;
-import io.lumeo.storage.Draft;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.PlanId;
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.StepFailed;
-import io.lumeo.storage.StepRunner;
+import io.lumeo.common.Progress;
+import io.lumeo.common.json.Json;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
 import io.lumeo.storage.StorageFailure.TimedOut;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.StepFailed;
+import io.lumeo.storage.plan.StepRunner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,13 +1,13 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.Change;
-import io.lumeo.storage.CloneInspector;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.PlanBuilder;
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.content.CloneInspector;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.PlanBuilder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

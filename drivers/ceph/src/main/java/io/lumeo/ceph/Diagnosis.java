@@ -1,14 +1,14 @@
 package io.lumeo.ceph;
 
+import io.lumeo.common.text.Words;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.Advisor;
-import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.ProblemCollector;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.CheckResult;
+import io.lumeo.storage.health.ProblemCollector;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.Delta;
-import io.lumeo.storage.Extent;
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
 import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.content.Delta;
+import io.lumeo.storage.content.Extent;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.Delta;
-import io.lumeo.storage.Extent;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.content.Delta;
+import io.lumeo.storage.content.Extent;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -3,8 +3,8 @@ package io.lumeo.ceph;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toMap;
 
-import io.lumeo.storage.StateFiles;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.plan.StateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Usage;
+import io.lumeo.storage.health.Health;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.lumeo.ceph;
 
 import io.lumeo.commands.Command;
-import io.lumeo.storage.Extent;
-import io.lumeo.storage.RunDigest;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.VolumeParts;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.RunDigest;
+import io.lumeo.storage.content.VolumeParts;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

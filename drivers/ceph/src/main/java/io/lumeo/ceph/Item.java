@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.RbdAddress;
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.RbdAddress;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;

@@ -2,10 +2,10 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
+import io.lumeo.storage.naming.OwnTags;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;

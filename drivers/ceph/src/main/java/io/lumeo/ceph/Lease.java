@@ -1,11 +1,11 @@
 package io.lumeo.ceph;
 
 import io.lumeo.commands.Command;
-import io.lumeo.storage.RetryWindow;
+import io.lumeo.common.RetryWindow;
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
 import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.Words;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;

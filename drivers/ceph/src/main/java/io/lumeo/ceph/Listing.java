@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.OwnTags;
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.VolumeRef;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeRef;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

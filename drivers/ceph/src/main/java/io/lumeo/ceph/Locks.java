@@ -2,12 +2,12 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.lumeo.storage.Change;
-import io.lumeo.storage.ChangeLocks;
-import io.lumeo.storage.Sha256;
-import io.lumeo.storage.StateFiles;
+import io.lumeo.common.Sha256;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.ChangeLocks;
+import io.lumeo.storage.plan.StateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
-import io.lumeo.storage.TrashPlanner;
 import io.lumeo.storage.VolumeOption;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.TrashPlanner;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Stream;

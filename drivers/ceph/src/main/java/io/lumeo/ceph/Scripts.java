@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.RunDigest;
+import io.lumeo.storage.content.RunDigest;
 import java.util.List;
 
 /// What no program does by itself, as the words that go before a command. The scripts are fixed:

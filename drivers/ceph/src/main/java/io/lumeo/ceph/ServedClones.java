@@ -1,14 +1,14 @@
 package io.lumeo.ceph;
 
 import io.lumeo.commands.Command;
-import io.lumeo.storage.Inspection;
-import io.lumeo.storage.InspectionRequest;
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.RetryWindow;
-import io.lumeo.storage.Sha256;
+import io.lumeo.common.Progress;
+import io.lumeo.common.RetryWindow;
+import io.lumeo.common.Sha256;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
-import io.lumeo.storage.VolumeInspector;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeInspector;
 import java.time.Duration;
 
 /// Serves the clone of an inspection by `qemu-nbd`, where Ceph's programs run, while the host looks

@@ -1,10 +1,10 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.Change;
-import io.lumeo.storage.PlanBuilder;
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Unsupported;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.PlanBuilder;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.lumeo.ceph;
 
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.naming.OwnTags;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;

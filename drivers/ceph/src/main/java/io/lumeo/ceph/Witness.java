@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
-import io.lumeo.storage.Words;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -5,12 +5,12 @@ import static io.lumeo.ceph.Client.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Extent;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.AlreadyExists;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.plan.Change;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package io.lumeo.ceph;
 
-import io.lumeo.testing.CephRig;
 import io.lumeo.testing.Nightly;
+import io.lumeo.testing.rig.CephRig;
 
 /// The same on Debian 13's Ceph 18: its daemons and its programs.
 @Nightly

@@ -4,12 +4,12 @@ import static io.lumeo.ceph.Client.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.Change;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Moved;
-import io.lumeo.storage.VolumeInspector;
+import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;

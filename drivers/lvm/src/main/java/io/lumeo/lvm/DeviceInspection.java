@@ -1,12 +1,19 @@
 package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
-import io.lumeo.storage.DeferredInterrupt;
+import io.lumeo.common.DeferredInterrupt;
+import io.lumeo.common.Progress;
+import io.lumeo.lvm.inspection.ContentInspection;
+import io.lumeo.lvm.inspection.DiskContent;
+import io.lumeo.lvm.inspection.PrivateMount;
+import io.lumeo.lvm.inventory.BlockProbe;
+import io.lumeo.lvm.inventory.CryptMapping;
+import io.lumeo.lvm.plan.EncryptionPlans;
+import io.lumeo.lvm.plan.Step;
 import io.lumeo.storage.FileSystem;
-import io.lumeo.storage.Inspection;
-import io.lumeo.storage.InspectionRequest;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.InspectionRequest;
 import java.nio.file.Path;
 import java.util.List;
 

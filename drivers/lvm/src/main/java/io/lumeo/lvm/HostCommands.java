@@ -19,7 +19,7 @@ public record HostCommands(Commands commands) {
   }
 
   /// The same host with these commands prefetched; see [Commands#ahead].
-  HostCommands ahead(List<Command> batch) throws StorageFailure {
+  public HostCommands ahead(List<Command> batch) throws StorageFailure {
     return call("a look", () -> new HostCommands(commands.ahead(batch)));
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
-import io.lumeo.storage.DeferredInterrupt;
+import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.storage.StorageFailure;
 import org.jspecify.annotations.Nullable;
 

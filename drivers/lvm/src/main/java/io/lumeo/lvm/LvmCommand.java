@@ -8,7 +8,7 @@ import java.util.List;
 public final class LvmCommand {
 
   /// Plain bytes, seconds since the epoch, no prefixes. Tried on 2.03.16 and 2.03.40.
-  static final String CONFIG =
+  public static final String CONFIG =
       "log/prefix=\"\" log/command_names=0 global/suffix=0 global/units=\"b\""
           + " report/time_format=\"%s\" report/buffered=1";
 

@@ -1,8 +1,9 @@
 package io.lumeo.lvm;
 
+import io.lumeo.lvm.plan.LvmNameRules;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.PoolRemedies;
 import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.health.PoolRemedies;
 import java.util.Map;
 
 /// The traits of LVM's volume groups and thin pools.

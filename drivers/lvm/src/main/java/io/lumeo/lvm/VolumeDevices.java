@@ -2,6 +2,7 @@ package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
 import io.lumeo.commands.Commands;
+import io.lumeo.lvm.report.DeviceMapperUuid;
 import io.lumeo.storage.StorageFailure;
 import java.util.HashMap;
 import java.util.List;

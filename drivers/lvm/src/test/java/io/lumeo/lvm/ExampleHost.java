@@ -2,14 +2,16 @@ package io.lumeo.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.lvm.inventory.HostState;
+import io.lumeo.lvm.inventory.InventoryMapping;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.FileSystem;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import io.lumeo.testing.KernelRig;
+import io.lumeo.storage.health.Health;
+import io.lumeo.testing.rig.KernelRig;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -18,7 +20,7 @@ import java.util.List;
 
 /// A host with one of each: what is made on it, and what an inventory must say of it. The same is
 /// asked of the living host in the rig and of what was recorded there.
-final class ExampleHost {
+public final class ExampleHost {
   private static final long MIB = 1 << 20;
   private static final long[] DISK_BYTES = {
     900 * MIB, 300 * MIB, 300 * MIB, 100 * MIB, 100 * MIB, 64 * MIB
@@ -26,7 +28,7 @@ final class ExampleHost {
 
   private ExampleHost() {}
 
-  static KernelRig boot(Path folder) throws IOException {
+  public static KernelRig boot(Path folder) throws IOException {
     var disks = new ArrayList<Path>();
     for (int i = 0; i < DISK_BYTES.length; i++) {
       var disk = folder.resolve("disk" + i);
@@ -81,7 +83,7 @@ final class ExampleHost {
       vgchange -q -ay --activationmode partial half
       """;
 
-  static void check(HostState state) {
+  public static void check(HostState state) {
     var inventory = InventoryMapping.of("example", state);
     checkPools(inventory);
     checkThick(inventory, state);
@@ -216,7 +218,7 @@ final class ExampleHost {
         .containsExactly("/dev/ubdf");
   }
 
-  static void checkSamples(HostState state, List<UsageSample> samples) {
+  public static void checkSamples(HostState state, List<UsageSample> samples) {
     var inventory = InventoryMapping.of("example", state);
     var pool = inventory.pool("pool").orElseThrow();
     assertThat(samples).filteredOn(sample -> sample.uuid().equals(pool.uuid())).hasSize(1);

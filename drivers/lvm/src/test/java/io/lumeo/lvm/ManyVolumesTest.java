@@ -2,6 +2,8 @@ package io.lumeo.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.lvm.inventory.InventoryMapping;
+import io.lumeo.lvm.inventory.LvmReader;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;

@@ -6,7 +6,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 
 /// A host on which something happens right before a command that holds that word is run.
-record RunsBefore(Commands commands, String word, Runnable event) implements Commands {
+public record RunsBefore(Commands commands, String word, Runnable event) implements Commands {
 
   @Override
   public String host() {

@@ -34,7 +34,7 @@ public final class SimulatedHost implements Commands {
 
   public static final long EXTENT = 4L << 20;
   public static final String GROUP = "vg";
-  static final String GROUP_UUID = "GroupU-0000-0000-0000-0000-0000-000001";
+  public static final String GROUP_UUID = "GroupU-0000-0000-0000-0000-0000-000001";
 
   /// What can befall a command.
   public enum Trouble {
@@ -57,44 +57,44 @@ public final class SimulatedHost implements Commands {
   }
 
   public static final class Lv {
-    final String uuid;
-    String name;
-    long extents;
+    public final String uuid;
+    public String name;
+    public long extents;
 
     /// Where it begins on the first device.
-    long place;
+    public long place;
 
-    long metadataExtents;
+    public long metadataExtents;
 
     /// Of a snapshot's store.
-    long chunkBytes = 4096;
+    public long chunkBytes = 4096;
 
     /// How often LVM has changed what is in a pool.
-    long transaction = 1;
+    public long transaction = 1;
 
     String pool = "";
-    String origin = "";
-    String kind;
-    boolean active = true;
-    boolean open;
-    boolean skip;
-    boolean readOnly;
-    boolean hidden;
-    boolean merging;
-    boolean invalid;
-    boolean monitored;
-    String discards = "passdown";
-    boolean zeroes = true;
+    public String origin = "";
+    public String kind;
+    public boolean active = true;
+    public boolean open;
+    public boolean skip;
+    public boolean readOnly;
+    public boolean hidden;
+    public boolean merging;
+    public boolean invalid;
+    public boolean monitored;
+    public String discards = "passdown";
+    public boolean zeroes = true;
     boolean errorsWhenFull;
-    String profile = "";
-    String data = "10.00";
-    String metadata = "10.00";
-    String health = "";
-    boolean checkNeeded;
+    public String profile = "";
+    public String data = "10.00";
+    public String metadata = "10.00";
+    public String health = "";
+    public boolean checkNeeded;
     String content = "";
-    long contentBytes;
-    String mount = "";
-    boolean mountedReadOnly;
+    public long contentBytes;
+    public String mount = "";
+    public boolean mountedReadOnly;
     boolean damaged;
 
     /// Of an encrypted volume: what is behind that, as what it is seen while unlocked, and how much
@@ -105,9 +105,9 @@ public final class SimulatedHost implements Commands {
     long shownBytes;
 
     /// Whether it is to lie in one piece.
-    boolean contiguous;
+    public boolean contiguous;
 
-    final TreeSet<String> tags = new TreeSet<>();
+    public final TreeSet<String> tags = new TreeSet<>();
 
     /// Its name now.
     public String name() {
@@ -195,33 +195,33 @@ public final class SimulatedHost implements Commands {
     }
   }
 
-  final Map<String, Lv> volumes = new LinkedHashMap<>();
-  final Map<String, Long> devices = new TreeMap<>();
-  final Map<String, String> files = new TreeMap<>();
+  public final Map<String, Lv> volumes = new LinkedHashMap<>();
+  public final Map<String, Long> devices = new TreeMap<>();
+  public final Map<String, String> files = new TreeMap<>();
   private final Set<String> folders = new TreeSet<>();
   final TreeSet<String> blankDevices = new TreeSet<>();
 
   /// What LVM calls a device that has another name as well.
-  final Map<String, String> links = new TreeMap<>();
+  public final Map<String, String> links = new TreeMap<>();
 
-  final TreeSet<String> missingTools = new TreeSet<>();
+  public final TreeSet<String> missingTools = new TreeSet<>();
 
   /// What LVM leaves on a new volume of what was there before.
   String newVolumesHold = "";
 
   /// Files that are no keys, as nothing is in them.
-  final TreeSet<String> missingKeys = new TreeSet<>();
+  public final TreeSet<String> missingKeys = new TreeSet<>();
 
-  final List<List<String>> changes = new ArrayList<>();
-  final List<String> programs = new ArrayList<>();
-  final Map<String, String> groupFields = new TreeMap<>();
-  long sequence = 7;
-  int threshold = 100;
+  public final List<List<String>> changes = new ArrayList<>();
+  public final List<String> programs = new ArrayList<>();
+  public final Map<String, String> groupFields = new TreeMap<>();
+  public long sequence = 7;
+  public int threshold = 100;
   String version = "2.03.16";
-  boolean monitoring = true;
+  public boolean monitoring = true;
 
   /// What the kernel says of its devices.
-  String statuses = "";
+  public String statuses = "";
 
   private Consumer<List<String>> beforeChange = arguments -> {};
   private int uuids;
@@ -247,7 +247,7 @@ public final class SimulatedHost implements Commands {
     countdown = -1;
   }
 
-  Lv add(String name, String kind, long extents) {
+  public Lv add(String name, String kind, long extents) {
     var lv = new Lv("Volume-0000-0000-0000-0000-0000-%06d".formatted(++uuids), name, kind, extents);
     volumes.put(lv.uuid, lv);
     return lv;
@@ -969,7 +969,7 @@ public final class SimulatedHost implements Commands {
     return ok("");
   }
 
-  String backupText() {
+  public String backupText() {
     var text = new StringBuilder();
     text.append("contents = \"Text Format Volume Group\"\nversion = 1\n\n");
     text.append("%s {\n\tid = \"%s\"\n\tseqno = %d\n".formatted(GROUP, GROUP_UUID, sequence));
@@ -1007,7 +1007,7 @@ public final class SimulatedHost implements Commands {
 
   // --- the report
 
-  String report() {
+  public String report() {
     var group =
         JSON.objectNode()
             .put("vg_uuid", GROUP_UUID)

@@ -2,7 +2,8 @@ package io.lumeo.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.storage.SnapshotNames;
+import io.lumeo.lvm.plan.LvmNameRules;
+import io.lumeo.storage.naming.SnapshotNames;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;

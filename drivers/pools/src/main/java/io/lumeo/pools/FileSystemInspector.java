@@ -1,11 +1,11 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.storage.Inspection;
-import io.lumeo.storage.InspectionRequest;
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.VolumeInspector;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeInspector;
 import java.io.IOException;
 
 /// Inspects the file systems on a volume that this process has open.

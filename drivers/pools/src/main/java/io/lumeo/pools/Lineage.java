@@ -1,6 +1,6 @@
 package io.lumeo.pools;
 
-import io.lumeo.thin.Volume;
+import io.lumeo.thin.volume.Volume;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;

@@ -1,6 +1,6 @@
 package io.lumeo.pools;
 
-import io.lumeo.storage.Change;
+import io.lumeo.storage.plan.Change;
 import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;

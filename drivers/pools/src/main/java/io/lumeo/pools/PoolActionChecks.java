@@ -15,7 +15,7 @@ import io.lumeo.pools.PoolAction.Resize;
 import io.lumeo.pools.PoolAction.RollBack;
 import io.lumeo.pools.PoolAction.Snapshots;
 import io.lumeo.pools.PoolAction.Trim;
-import io.lumeo.thin.Volume;
+import io.lumeo.thin.volume.Volume;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;

@@ -1,11 +1,11 @@
 package io.lumeo.pools;
 
+import io.lumeo.common.text.Words;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.Change.BeginCopy;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change.BeginCopy;
 import java.util.List;
 import java.util.TreeSet;
 

@@ -1,6 +1,7 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.Words;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
@@ -8,9 +9,8 @@ import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.Words;
 import io.lumeo.thin.PoolMode;
-import io.lumeo.thin.Volume;
+import io.lumeo.thin.volume.Volume;
 import org.jspecify.annotations.Nullable;
 
 /// The guards of a pool: checks that refuse a change before it starts.

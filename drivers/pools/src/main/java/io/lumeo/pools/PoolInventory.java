@@ -3,18 +3,18 @@ package io.lumeo.pools;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Capability;
-import io.lumeo.storage.ExportNames;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Layout;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.PoolRemedies;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.SnapshotNames;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.PoolRemedies;
+import io.lumeo.storage.naming.ExportNames;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.SnapshotNames;
 import io.lumeo.thin.DiscardMode;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -173,7 +173,7 @@ final class PoolInventory {
     return can;
   }
 
-  private Volume volume(io.lumeo.thin.Volume volume) {
+  private Volume volume(io.lumeo.thin.volume.Volume volume) {
     var origin = state.origin(volume);
     return new Volume(
         state.uuid(volume),
@@ -204,7 +204,7 @@ final class PoolInventory {
 
   /// Snapshots are served by name but are not listed as exports. So every address is that of the
   /// first export with the volume's name as its path.
-  private @Nullable String address(io.lumeo.thin.Volume volume) {
+  private @Nullable String address(io.lumeo.thin.volume.Volume volume) {
     var served = state.exports().isEmpty() ? null : state.exports().getFirst().address();
     if (served == null || OwnTags.isInTrash(volume.tags())) {
       return null;
@@ -215,11 +215,12 @@ final class PoolInventory {
     return EXPORT_NAME.matcher(served).replaceFirst("$1" + exportNames.uriPath(state.ref(volume)));
   }
 
-  private Usage data(io.lumeo.thin.Volume volume) {
+  private Usage data(io.lumeo.thin.volume.Volume volume) {
     return usage(volume.sizeBytes(), state.mappedBytes(volume));
   }
 
-  private Set<Capability> capabilities(io.lumeo.thin.Volume volume, @Nullable String origin) {
+  private Set<Capability> capabilities(
+      io.lumeo.thin.volume.Volume volume, @Nullable String origin) {
     if (!state.pool().canBeChanged()) {
       return Set.of();
     }

@@ -3,8 +3,8 @@ package io.lumeo.pools;
 import static java.util.Objects.requireNonNullElse;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.Change.SetPoolOptions;
-import io.lumeo.storage.Words;
+import io.lumeo.common.text.Words;
+import io.lumeo.storage.plan.Change.SetPoolOptions;
 import io.lumeo.thin.AutoExtension;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolOptions;

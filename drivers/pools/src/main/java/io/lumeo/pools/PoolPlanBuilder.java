@@ -1,14 +1,14 @@
 package io.lumeo.pools;
 
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.PlanBuilder;
-import io.lumeo.storage.PlanId;
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.VolumeRef;
-import io.lumeo.storage.VolumeUpdate;
-import io.lumeo.storage.Words;
-import io.lumeo.thin.Volume;
-import io.lumeo.thin.Volumes;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.plan.PlanBuilder;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.VolumeUpdate;
+import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.Volumes;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;

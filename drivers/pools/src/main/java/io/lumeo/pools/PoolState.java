@@ -1,12 +1,12 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.ExportNames;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.VolumeRef;
+import io.lumeo.storage.naming.ExportNames;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.thin.DeviceDetails;
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.Volume;
+import io.lumeo.thin.volume.Volume;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;

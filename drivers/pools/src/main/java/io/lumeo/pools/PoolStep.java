@@ -1,6 +1,6 @@
 package io.lumeo.pools;
 
-import io.lumeo.storage.Plan;
+import io.lumeo.storage.plan.Plan;
 import java.util.List;
 import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;

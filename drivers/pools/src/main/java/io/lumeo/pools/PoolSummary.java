@@ -1,7 +1,7 @@
 package io.lumeo.pools;
 
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.Health;
+import io.lumeo.storage.health.Health;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.PoolStatus;

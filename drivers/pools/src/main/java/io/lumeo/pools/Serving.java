@@ -1,6 +1,6 @@
 package io.lumeo.pools;
 
-import io.lumeo.thin.Volume;
+import io.lumeo.thin.volume.Volume;
 import java.io.IOException;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.RetryWindow;
+import io.lumeo.common.RetryWindow;
 import java.io.IOException;
 import java.time.Duration;
 

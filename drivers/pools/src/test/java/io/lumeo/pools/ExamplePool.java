@@ -1,15 +1,15 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Plan;
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
-import io.lumeo.thin.PoolFiles;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Volumes;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -118,7 +118,7 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
       }
 
       @Override
-      public List<io.lumeo.thin.Volume> list() {
+      public List<io.lumeo.thin.volume.Volume> list() {
         listings++;
         return super.list();
       }

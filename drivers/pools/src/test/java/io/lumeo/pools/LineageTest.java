@@ -2,10 +2,10 @@ package io.lumeo.pools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Progress;
-import io.lumeo.thin.Volumes;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;

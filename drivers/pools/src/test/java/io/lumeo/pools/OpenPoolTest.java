@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.Change.SetPoolOptions;
+import io.lumeo.storage.plan.Change.SetPoolOptions;
 import io.lumeo.thin.AutoExtension;
 import io.lumeo.thin.DiscardMode;
-import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Progress;
-import io.lumeo.thin.Volume;
-import io.lumeo.thin.Volumes;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.lumeo.pools;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.Volume;
+import io.lumeo.thin.volume.Volume;
 import java.nio.file.Path;
 import java.util.AbstractList;
 import java.util.List;

@@ -2,6 +2,8 @@ package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.persistentdata.BlockChecksum;
+import io.lumeo.thin.metadata.PoolMetadata;
+import io.lumeo.thin.metadata.Superblock;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Collection;
@@ -17,18 +19,18 @@ import java.util.TreeSet;
 /// lowest free blocks, and a restore or repair begins after the superblock.
 ///
 /// @param checksums by metadata block
-record ClosingNote(long mappingRoot, long detailsRoot, Map<Long, Integer> checksums) {
+public record ClosingNote(long mappingRoot, long detailsRoot, Map<Long, Integer> checksums) {
   /// More than a small commit writes.
-  static final int FREE_BLOCKS = 16;
+  public static final int FREE_BLOCKS = 16;
 
   private static final int FIRST_BLOCKS = 8;
 
-  ClosingNote {
+  public ClosingNote {
     checksums = Map.copyOf(checksums);
   }
 
   /// @param freeBlocks the lowest [#FREE_BLOCKS] that the commit leaves free
-  static ClosingNote of(
+  public static ClosingNote of(
       BlockDevice device, long mappingRoot, long detailsRoot, Collection<Long> freeBlocks)
       throws IOException {
     var blocks = new TreeSet<>(freeBlocks);
@@ -40,7 +42,7 @@ record ClosingNote(long mappingRoot, long detailsRoot, Map<Long, Integer> checks
   }
 
   /// Whether the blocks are still what was noted.
-  boolean matches(BlockDevice device) {
+  public boolean matches(BlockDevice device) {
     try {
       return checksums.equals(read(device, checksums.keySet()));
     } catch (IOException _) {

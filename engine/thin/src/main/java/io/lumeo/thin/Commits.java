@@ -1,6 +1,7 @@
 package io.lumeo.thin;
 
 import io.lumeo.persistentdata.FreedBlocks;
+import io.lumeo.thin.metadata.PoolMetadata;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -7,12 +7,12 @@ import java.util.BitSet;
 
 /// The blocks of a data file that are holes. Freed blocks are punched, so a root that maps holes is
 /// likely older than one that does not.
-final class DataHoles {
+public final class DataHoles {
   /// The blocks with anything in them. Empty if the device tells nothing.
   private final BitSet written = new BitSet();
 
   /// Asks the device for its extents; it reads no data.
-  DataHoles(BlockDevice data, long blockBytes) throws IOException {
+  public DataHoles(BlockDevice data, long blockBytes) throws IOException {
     if (data.sizeBytes() > 0 && data.sizeBytes() / blockBytes < Integer.MAX_VALUE) {
       data.extents(
           0,
@@ -29,7 +29,7 @@ final class DataHoles {
 
   /// How many of `count` blocks from `first` on are holes. None of a file that is all hole, which
   /// says nothing about any root.
-  long within(long first, long count) {
+  public long within(long first, long count) {
     if (written.isEmpty()) {
       return 0;
     }

@@ -11,25 +11,25 @@ import org.jspecify.annotations.Nullable;
 /// lock; [#root] and the nodes below it that belong to this device alone change only while [#tree]
 /// is also held for writing. A node that another device can reach is never changed in place, so
 /// whoever reads this device's tree has to validate against this lock alone.
-final class DeviceState {
-  final ThinId id;
-  final StampedLock tree = new StampedLock();
+public final class DeviceState {
+  public final ThinId id;
+  public final StampedLock tree = new StampedLock();
   final long transactionId;
   final int creationTime;
 
-  long root;
-  volatile long mappedBlocks;
-  volatile int snapshotTime;
+  public long root;
+  public volatile long mappedBlocks;
+  public volatile int snapshotTime;
 
   /// Whether the running transaction has changed this device; its path in the top-level tree is
   /// exclusive since then, and what the tree says of it out of date.
-  boolean changed;
+  public boolean changed;
 
   /// How many handles are open; guarded by the metadata lock.
-  int openCount;
+  public int openCount;
 
   /// Whether it is being deleted in steps; guarded by the metadata lock.
-  boolean condemned;
+  public boolean condemned;
 
   /// How many blocks are set aside for holes of this device; guarded by the metadata lock.
   long reservedBlocks;
@@ -40,13 +40,13 @@ final class DeviceState {
   /// meanwhile takes it away. Set with all stripes held.
   volatile @Nullable Shrink shrink;
 
-  volatile long quotaBlocks = Long.MAX_VALUE;
+  public volatile long quotaBlocks = Long.MAX_VALUE;
   volatile @Nullable BlockDevice externalOrigin;
 
   /// Set when the device is gone after an aborted transaction: its creation was never committed.
-  volatile boolean lost;
+  public volatile boolean lost;
 
-  DeviceState(DeviceDetails details, long root) {
+  public DeviceState(DeviceDetails details, long root) {
     this.id = details.id();
     this.transactionId = details.transactionId();
     this.creationTime = details.creationTime();
@@ -57,7 +57,7 @@ final class DeviceState {
 
   /// One shrink, from when the device is smaller until that is recorded. Known by itself: two of
   /// the same size are not the same.
-  static final class Shrink {
+  public static final class Shrink {
     /// Up to where there may be something to give back.
     final long fromBytes;
 
@@ -77,7 +77,7 @@ final class DeviceState {
   }
 
   /// Makes the device larger or smaller, which ends a shrink.
-  void resize(long newSizeBytes) {
+  public void resize(long newSizeBytes) {
     sizeBytes = newSizeBytes;
     shrink = null;
   }
@@ -93,18 +93,18 @@ final class DeviceState {
     return before;
   }
 
-  DeviceDetails details() {
+  public DeviceDetails details() {
     return new DeviceDetails(id, mappedBlocks, transactionId, creationTime, snapshotTime);
   }
 
   /// The caller holds the metadata lock, so nobody else changes the count.
-  void addMapped(long blocks) {
+  public void addMapped(long blocks) {
     long before = mappedBlocks;
     mappedBlocks = before + blocks;
   }
 
   /// Points the device at another tree. The caller holds the metadata lock.
-  void moveTo(long newRoot) {
+  public void moveTo(long newRoot) {
     long stamp = tree.writeLock();
     try {
       root = newRoot;
@@ -114,7 +114,7 @@ final class DeviceState {
   }
 
   /// Goes back to what the last commit says.
-  void reset(DeviceState committed) {
+  public void reset(DeviceState committed) {
     moveTo(committed.root);
     mappedBlocks = committed.mappedBlocks;
     snapshotTime = committed.snapshotTime;

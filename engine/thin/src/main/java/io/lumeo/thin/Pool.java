@@ -4,6 +4,10 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.TransactionManager;
+import io.lumeo.thin.metadata.DataBlocks;
+import io.lumeo.thin.metadata.Mapping;
+import io.lumeo.thin.metadata.PoolMetadata;
+import io.lumeo.thin.metadata.Superblock;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -18,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 /// A pool: a metadata device and a data device that thin devices draw from, in the kernel's dm-thin
 /// format.
 ///
-/// Devices are known by number here, as in the kernel; [Volumes] gives them names and sizes. All
-/// methods may be called by many threads. Its parts: [PoolState] is its metadata and its mode,
-/// [Commits] makes it durable, [SpaceQueue] waits for space.
+/// Devices are known by number here, as in the kernel; [io.lumeo.thin.volume.Volumes] gives them
+/// names and sizes. All methods may be called by many threads. Its parts: [PoolState] is its
+/// metadata and its mode, [Commits] makes it durable, [SpaceQueue] waits for space.
 ///
 /// **Locks**, in the order they are taken: a stripe ([Stripes]), the commit lock, the metadata
 /// lock, a device's own ([DeviceState#tree]).
@@ -88,7 +92,7 @@ public final class Pool implements Closeable {
     return data;
   }
 
-  long dataBlockBytes() {
+  public long dataBlockBytes() {
     return dataBlockBytes;
   }
 
@@ -272,13 +276,13 @@ public final class Pool implements Closeable {
   }
 
   /// Tells the listeners what has happened, in its order. Called without any lock held.
-  void deliverEvents() {
+  public void deliverEvents() {
     state.events.deliver();
   }
 
   /// Tells listeners nothing on a thread while `held` says so there: it has a lock of the caller's
   /// own, and calls [#deliverEvents] after it.
-  void holdEventsWhile(BooleanSupplier held) {
+  public void holdEventsWhile(BooleanSupplier held) {
     state.events.holdWhile(held);
   }
 
@@ -336,7 +340,7 @@ public final class Pool implements Closeable {
 
   /// Changes the settings of a device (size, quota, external origin) for all its handles; does
   /// nothing when nobody has it open.
-  void changeSettings(ThinId id, Consumer<DeviceState> change) {
+  public void changeSettings(ThinId id, Consumer<DeviceState> change) {
     state.lock();
     try {
       var device = metadata().pinned(id);
@@ -390,7 +394,7 @@ public final class Pool implements Closeable {
   ///
   /// @param heir a new device that gets what `target` had, to be [deleted in
   ///   steps][#deleteInSteps]; or null to drop it in the same change
-  void rollBack(
+  public void rollBack(
       ThinId target,
       ThinId source,
       @Nullable ThinId heir,
@@ -465,7 +469,7 @@ public final class Pool implements Closeable {
   /// As [#delete], and others get between: what the device alone has is given back in steps first.
   /// It can be deleted all the while, also after a crash, when it was stopped, or when there is no
   /// room to go on, but no longer holds what it held. Returns false when it was stopped.
-  boolean deleteInSteps(ThinId id, Progress progress) throws IOException {
+  public boolean deleteInSteps(ThinId id, Progress progress) throws IOException {
     var device = underMetadataLock(now -> now.condemn(id));
     try {
       if (!giveBackExclusive(device, progress)) {
@@ -505,7 +509,7 @@ public final class Pool implements Closeable {
   }
 
   /// Refuses what [#deleteInSteps] would refuse.
-  void requireDeletable(ThinId id) throws IOException {
+  public void requireDeletable(ThinId id) throws IOException {
     state.lock();
     try {
       state.requireWritable();
@@ -611,7 +615,7 @@ public final class Pool implements Closeable {
         mapped * dataBlockBytes, exclusive * dataBlockBytes, (mapped - exclusive) * dataBlockBytes);
   }
 
-  static void stopIfAsked(Progress progress, long done, long total, String what)
+  public static void stopIfAsked(Progress progress, long done, long total, String what)
       throws InterruptedIOException {
     if (!progress.update(done, total)) {
       throw new InterruptedIOException(what + " was stopped after " + done + " of " + total);
@@ -989,12 +993,12 @@ public final class Pool implements Closeable {
 
   /// Runs `action` before the first commit writes any metadata. It must not call the pool, nor wait
   /// for anybody who does.
-  void beforeFirstCommit(Runnable action) {
+  public void beforeFirstCommit(Runnable action) {
     commits.beforeFirstCommit(action);
   }
 
   /// The last commit of a pool that was closed without a failure.
-  ClosingNote closingNote() throws IOException {
+  public ClosingNote closingNote() throws IOException {
     return metadata().closingNote(state.metadataDevice);
   }
 

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// One of the kernel's messages to a `thin-pool` target, as `dmsetup message` sends them.
-sealed interface PoolMessage {
+public sealed interface PoolMessage {
   record CreateThin(ThinId id) implements PoolMessage {}
 
   record CreateSnapshot(ThinId id, ThinId origin) implements PoolMessage {}

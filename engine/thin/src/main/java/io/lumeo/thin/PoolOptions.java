@@ -4,8 +4,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /// How a pool behaves: the kernel's table features and what Lumeo adds. Nothing of it is in the
-/// pool's metadata; as with the kernel, whoever opens the pool says it ([Volumes] keeps it in the
-/// catalogue).
+/// pool's metadata; as with the kernel, whoever opens the pool says it
+/// ([io.lumeo.thin.volume.Volumes] keeps it in the catalogue).
 ///
 /// @param lowWaterBlocks free data blocks below which an event is raised, once per crossing
 /// @param zeroNewBlocks whether a partly written new block is zeroed first (the kernel's

@@ -2,6 +2,8 @@ package io.lumeo.thin;
 
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
+import io.lumeo.thin.metadata.Mapping;
+import io.lumeo.thin.metadata.PoolMetadata;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

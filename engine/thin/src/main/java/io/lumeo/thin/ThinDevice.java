@@ -4,6 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
+import io.lumeo.thin.metadata.Mapping;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// Discarded ranges read as zeroes, or as the external origin where there is one.
 public final class ThinDevice implements BlockDevice {
   /// How many virtual blocks are unmapped in one change, to bound how long I/O is held off.
-  static final long UNMAP_STEP_BLOCKS = 16_384;
+  public static final long UNMAP_STEP_BLOCKS = 16_384;
 
   private static final MemorySegment ZEROES =
       Arena.global().allocate(BlockBuffers.MAX_BYTES, 4096).asReadOnly();
@@ -492,7 +493,7 @@ public final class ThinDevice implements BlockDevice {
   /// @return what is to be recorded while it [is in force][#requireInForce]
   /// @throws StorageException.Busy if another changed the size or the content meanwhile, which then
   ///   are left alone
-  DeviceState.Shrink shrink(long newSizeBytes) throws IOException {
+  public DeviceState.Shrink shrink(long newSizeBytes) throws IOException {
     DeviceState.Shrink shrink;
     // I/O that was let through before is over, so that what it mapped is found.
     try (var _ = pool.stripes.hold(List.of(state.id))) {
@@ -515,7 +516,7 @@ public final class ThinDevice implements BlockDevice {
 
   /// Refuses to go on with a shrink after another has changed the size or the content: what is
   /// there now is not what it was to give back.
-  void requireInForce(DeviceState.Shrink shrink) throws StorageException {
+  public void requireInForce(DeviceState.Shrink shrink) throws StorageException {
     requireOpen();
     if (state.shrink != shrink) {
       throw new StorageException.Busy(
@@ -525,7 +526,7 @@ public final class ThinDevice implements BlockDevice {
   }
 
   /// A shrink failed: the device is as large again as it was, if nobody has said otherwise since.
-  void takeBack(DeviceState.Shrink shrink, long sizeBytes) {
+  public void takeBack(DeviceState.Shrink shrink, long sizeBytes) {
     pool.changeSettings(
         state.id,
         device -> {
@@ -536,7 +537,7 @@ public final class ThinDevice implements BlockDevice {
   }
 
   /// Gives back whole blocks that hold only zeroes. Returns the bytes unmapped.
-  long trimZeroes(Progress progress) throws IOException {
+  public long trimZeroes(Progress progress) throws IOException {
     checkWritable(0, 0);
     long end = Math.ceilDiv(sizeBytes(), blockBytes);
     long freed = 0;
@@ -635,14 +636,15 @@ public final class ThinDevice implements BlockDevice {
     return found;
   }
 
-  /// As [Volumes#changes], of two devices that nobody writes to.
-  void changes(@Nullable ThinDevice since, long begin, ExtentVisitor visitor) throws IOException {
+  /// As [io.lumeo.thin.volume.Volumes#changes], of two devices that nobody writes to.
+  public void changes(@Nullable ThinDevice since, long begin, ExtentVisitor visitor)
+      throws IOException {
     checkReadable(begin, 0);
     new SnapshotChanges(pool, state, begin, visitor).tell(since == null ? null : since.state);
   }
 
-  /// See [Volumes#inherited].
-  void inherited(ExtentVisitor visitor) throws IOException {
+  /// See [io.lumeo.thin.volume.Volumes#inherited].
+  public void inherited(ExtentVisitor visitor) throws IOException {
     requireOpen();
     new SnapshotChanges(pool, state, 0, visitor).tellInherited();
   }

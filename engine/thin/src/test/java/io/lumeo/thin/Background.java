@@ -8,12 +8,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /// Something that runs beside the test, and fails it when it fails.
-final class Background implements AutoCloseable {
+public final class Background implements AutoCloseable {
   private static final long PATIENCE_SECONDS = Timeouts.HANG.toSeconds();
 
   /// What is run.
   @FunctionalInterface
-  interface Work {
+  public interface Work {
     void run() throws IOException;
   }
 

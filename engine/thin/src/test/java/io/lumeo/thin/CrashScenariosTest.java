@@ -1,13 +1,14 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.ScenarioPool.BLOCK;
-import static io.lumeo.thin.ScenarioPool.assertHolds;
-import static io.lumeo.thin.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
+import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
+import static io.lumeo.thin.repair.ScenarioPool.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.PowerSupply;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.thin.repair.ScenarioPool;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Random;

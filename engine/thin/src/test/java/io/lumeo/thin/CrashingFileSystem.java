@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /// synced, renamed over one another and deleted, and the folder is synced.
 ///
 /// Its paths are proxies of ordinary paths that say which file system they belong to.
-final class CrashingFileSystem extends FileSystem {
+public final class CrashingFileSystem extends FileSystem {
   private static final Path FOLDER = Path.of("/crashing");
 
   /// They lend their attributes: all here is root's, and no link.
@@ -58,12 +58,12 @@ final class CrashingFileSystem extends FileSystem {
   private final CrashingFolder folder;
   private final Provider provider = new Provider();
 
-  CrashingFileSystem(CrashingFolder folder) {
+  public CrashingFileSystem(CrashingFolder folder) {
     this.folder = folder;
   }
 
   /// The file of that name in the folder.
-  Path path(String name) {
+  public Path path(String name) {
     return wrapped(FOLDER.resolve(name));
   }
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// A folder of small files on a disk whose power can fail. Bytes that no sync of their file covered
 /// may then be lost or torn; and so may names that no sync of the folder covered: they are as they
 /// were at some moment since.
-final class CrashingFolder {
+public final class CrashingFolder {
   private static final long MAX_FILE_BYTES = 1 << 20;
 
   /// What is in a file, under whatever name.
@@ -77,7 +77,7 @@ final class CrashingFolder {
 
   private Fault fault = Fault.NONE;
 
-  CrashingFolder() {
+  public CrashingFolder() {
     this(Map.of());
   }
 
@@ -87,7 +87,7 @@ final class CrashingFolder {
   }
 
   /// The folder as it may be found when the power is back.
-  CrashingFolder crash(Random random) {
+  public CrashingFolder crash(Random random) {
     var survivors = new HashMap<String, Content>();
     var seen = new IdentityHashMap<Content, Content>();
     past.get(random.nextInt(past.size()))
@@ -97,7 +97,7 @@ final class CrashingFolder {
   }
 
   /// Lets `fault` look at every operation on the folder and its files from now on.
-  void inject(Fault looking) {
+  public void inject(Fault looking) {
     fault = looking;
     names.inject(looking);
     now.values().forEach(content -> content.disk.inject(looking));

@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.ScenarioPool.BLOCK;
-import static io.lumeo.thin.ScenarioPool.assertHolds;
-import static io.lumeo.thin.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
+import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
+import static io.lumeo.thin.repair.ScenarioPool.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,6 +10,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.Fault.Operation;
+import io.lumeo.thin.repair.ScenarioPool;
 import java.io.IOException;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;

@@ -8,10 +8,10 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
 /// A data device that forgets what is written to it, for tests that look at the metadata alone.
-final class ForgetfulDevice implements BlockDevice {
+public final class ForgetfulDevice implements BlockDevice {
   private volatile long sizeBytes;
 
-  ForgetfulDevice(long sizeBytes) {
+  public ForgetfulDevice(long sizeBytes) {
     this.sizeBytes = sizeBytes;
   }
 

@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.testing.ThinTools;
+import io.lumeo.testing.rig.ThinTools;
+import io.lumeo.thin.repair.PoolModelTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /// which must find nothing, and to its thin_dump, which must say what the model and our own dump
 /// say, and of a metadata snapshot what the model was when it was taken.
 @Execution(ExecutionMode.CONCURRENT)
-class FormatIT {
+public class FormatIT {
   private static final long METADATA_BYTES = 2 << 20;
   private static final int COMMITS = 16;
 
@@ -52,7 +53,7 @@ class FormatIT {
     }
   }
 
-  static void save(BlockDevice device, Path file) throws IOException {
+  public static void save(BlockDevice device, Path file) throws IOException {
     var bytes = new byte[(int) device.sizeBytes()];
     device.read(0, MemorySegment.ofArray(bytes));
     Files.write(file, bytes);

@@ -1,12 +1,13 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.ScenarioPool.BLOCK;
-import static io.lumeo.thin.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
+import static io.lumeo.thin.repair.ScenarioPool.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.testing.ThinTools;
+import io.lumeo.testing.rig.ThinTools;
+import io.lumeo.thin.repair.ScenarioPool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;

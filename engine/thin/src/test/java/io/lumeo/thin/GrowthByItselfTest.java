@@ -1,10 +1,11 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.ScenarioPool.BLOCK;
+import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.thin.metadata.PoolMetadata;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.ScenarioPool.BLOCK;
-import static io.lumeo.thin.ScenarioPool.assertHolds;
-import static io.lumeo.thin.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
+import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
+import static io.lumeo.thin.repair.ScenarioPool.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +12,9 @@ import io.lumeo.persistentdata.BlockKind;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.persistentdata.ValueType;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.thin.metadata.PoolMetadata;
+import io.lumeo.thin.metadata.Superblock;
+import io.lumeo.thin.repair.ScenarioPool;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Random;

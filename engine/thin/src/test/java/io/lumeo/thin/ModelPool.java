@@ -20,7 +20,7 @@ import java.util.TreeMap;
 /// operations are done to both; what the pool must say, and after a crash may say, the model knows.
 ///
 /// The pages lie side by side, or spread out so that few of them need many mappings.
-final class ModelPool {
+public final class ModelPool {
   static final int PAGE = 4096;
   private static final int PAGES = 96;
 
@@ -28,7 +28,7 @@ final class ModelPool {
   private final long strideBytes;
   private final long deviceBytes;
   private final Random random;
-  final List<String> log = new ArrayList<>();
+  public final List<String> log = new ArrayList<>();
 
   /// The content of each device now.
   private final Map<ThinId, long[]> devices = new TreeMap<>();
@@ -57,7 +57,7 @@ final class ModelPool {
   /// The facts there were since the last durable moment.
   private final Set<Facts> possibleFacts = new HashSet<>();
 
-  ModelPool(Random random, Pool pool) {
+  public ModelPool(Random random, Pool pool) {
     this(random, pool, PAGES, PAGE);
   }
 
@@ -86,7 +86,7 @@ final class ModelPool {
   }
 
   /// Goes on with the same pool opened again.
-  void reopened(Pool again) {
+  public void reopened(Pool again) {
     open.clear();
     pool = again;
   }
@@ -111,7 +111,7 @@ final class ModelPool {
     possibleDevices.add(Set.copyOf(devices.keySet()));
   }
 
-  void step() throws IOException {
+  public void step() throws IOException {
     int dice = random.nextInt(100);
     if (devices.isEmpty() || dice < 4) {
       create();
@@ -368,7 +368,7 @@ final class ModelPool {
   }
 
   /// Everything the pool says is what the model says.
-  void checkAll() throws IOException {
+  public void checkAll() throws IOException {
     assertThat(factsOf(pool)).isEqualTo(facts);
     assertThat(pool.devices().stream().map(DeviceDetails::id))
         .containsExactlyElementsOf(devices.keySet());
@@ -409,7 +409,7 @@ final class ModelPool {
 
   /// What was found after a crash is something that may be found, sector by sector. Changes nothing
   /// of the model, so that many crashes can be looked at from one moment.
-  void checkAfterCrash(Pool found) throws IOException {
+  public void checkAfterCrash(Pool found) throws IOException {
     assertThat(possibleFacts).contains(factsOf(found));
     var ids = new HashSet<ThinId>();
     found.devices().forEach(details -> ids.add(details.id()));

@@ -1,11 +1,12 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.ScenarioPool.BLOCK;
+import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.thin.repair.ScenarioPool;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

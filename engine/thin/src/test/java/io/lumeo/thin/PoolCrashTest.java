@@ -6,6 +6,8 @@ import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.PowerSupply;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.thin.repair.PoolModelTest;
+import io.lumeo.thin.repair.ScenarioPool;
 import java.io.IOException;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
+import io.lumeo.thin.metadata.Mapping;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// A pool beside a naive model of what its metadata must say: for each device, which virtual blocks
 /// are mapped, and for each of them a number that says whose data it is. Two devices must map a
 /// block to the same data block exactly when the numbers are equal.
-final class SharingModel {
+public final class SharingModel {
   static final long BLOCK_BYTES = 64 << 10;
 
   private static final long MAX_METADATA_BYTES = 6L << 20;
@@ -75,7 +76,7 @@ final class SharingModel {
   private int nextId;
   private long nextContent;
 
-  SharingModel(Random random, BlockDevice metadata, BlockDevice data) throws IOException {
+  public SharingModel(Random random, BlockDevice metadata, BlockDevice data) throws IOException {
     this.random = random;
     this.metadata = metadata;
     this.data = data;
@@ -100,7 +101,7 @@ final class SharingModel {
   }
 
   /// Some changes and a commit.
-  void nextCommit() throws IOException {
+  public void nextCommit() throws IOException {
     int steps = 1 + random.nextInt(12);
     for (int i = 0; i < steps; i++) {
       makeRoom();
@@ -352,7 +353,7 @@ final class SharingModel {
   }
 
   /// Ends the history, without a metadata snapshot.
-  void close() throws IOException {
+  public void close() throws IOException {
     if (isHeld()) {
       holdOrRelease();
     }

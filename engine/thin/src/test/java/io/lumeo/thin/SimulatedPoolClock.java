@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.time.Instant;
 
 /// A pool's time in tests: stands still until it is advanced.
-record SimulatedPoolClock(SimulatedClock time) implements PoolClock {
-  SimulatedPoolClock() {
+public record SimulatedPoolClock(SimulatedClock time) implements PoolClock {
+  public SimulatedPoolClock() {
     this(new SimulatedClock());
   }
 
@@ -21,7 +21,7 @@ record SimulatedPoolClock(SimulatedClock time) implements PoolClock {
     return scheduled::cancel;
   }
 
-  void advance(Duration duration) {
+  public void advance(Duration duration) {
     time.advance(duration);
   }
 }

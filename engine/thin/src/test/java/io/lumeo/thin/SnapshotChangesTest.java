@@ -1,7 +1,7 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.ScenarioPool.BLOCK;
-import static io.lumeo.thin.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
+import static io.lumeo.thin.repair.ScenarioPool.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +12,10 @@ import io.lumeo.block.StorageException;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.Fault.Operation;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.thin.metadata.Superblock;
+import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

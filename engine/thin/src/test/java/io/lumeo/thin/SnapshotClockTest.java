@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.ScenarioPool.BLOCK;
-import static io.lumeo.thin.ScenarioPool.assertHolds;
-import static io.lumeo.thin.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
+import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
+import static io.lumeo.thin.repair.ScenarioPool.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +11,9 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BlockChecksum;
 import io.lumeo.persistentdata.BlockKind;
+import io.lumeo.thin.metadata.Mapping;
+import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -19,7 +22,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// The snapshot clock has 24 bits in a mapping and is never wound back.
-class SnapshotClockTest {
+public class SnapshotClockTest {
   private static final long TIME_OFFSET = 0x2C;
 
   @Test
@@ -56,7 +59,7 @@ class SnapshotClockTest {
   }
 
   /// As if so many snapshots had been made in a pool that nobody has open.
-  static void setClock(PoolFiles files, int time) throws IOException {
+  public static void setClock(PoolFiles files, int time) throws IOException {
     try (var metadata = FileDevice.open(files.metadata(), FileDevice.Access.READ_WRITE)) {
       setClock(metadata, time);
     }

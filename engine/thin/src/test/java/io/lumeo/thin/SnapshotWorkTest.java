@@ -1,11 +1,13 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.ScenarioPool.BLOCK;
-import static io.lumeo.thin.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
+import static io.lumeo.thin.repair.ScenarioPool.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.Fault.Operation;
+import io.lumeo.thin.metadata.Superblock;
+import io.lumeo.thin.repair.ScenarioPool;
 import java.io.IOException;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;

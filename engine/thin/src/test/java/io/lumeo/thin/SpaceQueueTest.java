@@ -1,10 +1,12 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.ScenarioPool.BLOCK;
+import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.thin.metadata.PoolMetadata;
+import io.lumeo.thin.repair.ScenarioPool;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

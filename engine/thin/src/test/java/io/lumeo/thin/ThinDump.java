@@ -1,6 +1,9 @@
 package io.lumeo.thin;
 
 import io.lumeo.testing.XmlElement;
+import io.lumeo.thin.metadata.Mapping;
+import io.lumeo.thin.repair.MetadataTools;
+import io.lumeo.thin.volume.PoolFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -12,7 +15,7 @@ import java.util.TreeMap;
 
 /// What the XML of `thin_dump` says, whoever wrote it: shared parts (`<def>`, `<ref>`) and ranges
 /// are spelled out, so that two dumps of one content are equal.
-record ThinDump(
+public record ThinDump(
     long time,
     long transactionId,
     long dataBlockSectors,
@@ -20,7 +23,7 @@ record ThinDump(
     SortedMap<Integer, Device> devices) {
 
   /// One device; its mappings are packed as [Mapping] does.
-  record Device(
+  public record Device(
       long mappedBlocks,
       long transactionId,
       long creationTime,
@@ -28,13 +31,13 @@ record ThinDump(
       NavigableMap<Long, Long> mappings) {}
 
   /// Our own dump of the metadata in a file.
-  static String ours(Path metadata) throws IOException {
+  public static String ours(Path metadata) throws IOException {
     var xml = new ByteArrayOutputStream();
     MetadataTools.dump(PoolFiles.ofMetadata(metadata), xml, Progress.NONE);
     return xml.toString(StandardCharsets.US_ASCII);
   }
 
-  static ThinDump parse(String xml) {
+  public static ThinDump parse(String xml) {
     var elements = XmlElement.read(xml);
     var superblock = elements.getFirst();
     var definitions = new HashMap<String, NavigableMap<Long, Long>>();

@@ -5,7 +5,7 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /// Counts what a disk is asked to do; put in with `disk.inject`.
-final class Traffic implements Fault {
+public final class Traffic implements Fault {
   private final Map<Operation, Long> operations = new EnumMap<>(Operation.class);
   private final Map<Operation, Long> bytes = new EnumMap<>(Operation.class);
 
@@ -15,7 +15,7 @@ final class Traffic implements Fault {
     bytes.merge(operation, lengthBytes, Long::sum);
   }
 
-  synchronized long operations(Operation operation) {
+  public synchronized long operations(Operation operation) {
     return operations.getOrDefault(operation, 0L);
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.http;
 
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

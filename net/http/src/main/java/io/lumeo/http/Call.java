@@ -1,8 +1,8 @@
 package io.lumeo.http;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,7 +2,7 @@ package io.lumeo.http;
 
 import static java.util.Objects.requireNonNull;
 
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Records;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;

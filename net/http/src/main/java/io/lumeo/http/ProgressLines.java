@@ -1,6 +1,6 @@
 package io.lumeo.http;
 
-import io.lumeo.storage.Json;
+import io.lumeo.common.json.Json;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.System.Logger;

@@ -1,8 +1,8 @@
 package io.lumeo.http;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.json.Records;
 import io.lumeo.problem.ProblemSource;
-import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;

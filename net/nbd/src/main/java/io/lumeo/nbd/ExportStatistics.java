@@ -1,5 +1,6 @@
 package io.lumeo.nbd;
 
+import io.lumeo.nbd.protocol.Command;
 import java.util.Map;
 
 /// What happened to one export since the server started.

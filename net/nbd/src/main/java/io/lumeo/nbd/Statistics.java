@@ -13,7 +13,7 @@ import java.util.Map;
 /// @param bytesInFlight what requests hold of the memory now, in whole buffers
 /// @param bufferBytes what requests and connections hold together
 /// @param exports by name, those that were opened at least once and are not
-///   [forgotten][NbdServer#forget]
+///   [forgotten][io.lumeo.nbd.server.NbdServer#forget]
 public record Statistics(
     int connections,
     long accepted,

@@ -7,10 +7,10 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
 /// Does everything as another device does; tests override what should be different.
-class ForwardingDevice implements BlockDevice {
+public class ForwardingDevice implements BlockDevice {
   private final BlockDevice target;
 
-  ForwardingDevice(BlockDevice target) {
+  public ForwardingDevice(BlockDevice target) {
     this.target = target;
   }
 

@@ -9,26 +9,26 @@ import java.util.concurrent.TimeUnit;
 
 /// Lets whatever touches its first 4 KiB, and every flush, wait until the test lets it go. The rest
 /// is done at once.
-final class GatedDevice extends ForwardingDevice {
+public final class GatedDevice extends ForwardingDevice {
   private static final int GATED_BYTES = 4096;
   private static final long PATIENCE_SECONDS = Timeouts.HANG.toSeconds();
 
   private final Semaphore waiting = new Semaphore(0);
   private final Semaphore gate = new Semaphore(0);
 
-  GatedDevice(BlockDevice target) {
+  public GatedDevice(BlockDevice target) {
     super(target);
   }
 
   /// Waits until `count` more calls wait at the gate.
-  void awaitWaiting(int count) throws InterruptedException {
+  public void awaitWaiting(int count) throws InterruptedException {
     if (!waiting.tryAcquire(count, PATIENCE_SECONDS, TimeUnit.SECONDS)) {
       throw new AssertionError("too few calls wait: " + waiting.availablePermits());
     }
   }
 
   /// Lets `count` calls go.
-  void release(int count) {
+  public void release(int count) {
     gate.release(count);
   }
 

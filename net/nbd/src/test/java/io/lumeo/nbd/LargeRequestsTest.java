@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.ExtentState;
 import io.lumeo.nbd.RawClient.SimpleReply;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.nbd.protocol.Command;
+import io.lumeo.nbd.protocol.Protocol;
+import io.lumeo.nbd.server.ServerFixture;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.thin.Pool;
 import io.lumeo.thin.PoolClock;

@@ -2,6 +2,9 @@ package io.lumeo.nbd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.nbd.protocol.ChunkLayout;
+import io.lumeo.nbd.protocol.RequestLayout;
+import io.lumeo.nbd.protocol.SimpleReplyLayout;
 import java.lang.foreign.MemorySegment;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;

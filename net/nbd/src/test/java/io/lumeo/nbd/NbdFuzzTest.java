@@ -3,6 +3,9 @@ package io.lumeo.nbd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.MemoryDevice;
+import io.lumeo.nbd.protocol.Command;
+import io.lumeo.nbd.protocol.Protocol;
+import io.lumeo.nbd.server.ServerFixture;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.nbd.RawClient.SimpleReply;
+import io.lumeo.nbd.protocol.Command;
+import io.lumeo.nbd.protocol.NbdError;
+import io.lumeo.nbd.server.ServerFixture;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.HashSet;

@@ -1,10 +1,12 @@
 package io.lumeo.nbd;
 
-import static io.lumeo.nbd.Protocol.CMD_FLAG_FUA;
-import static io.lumeo.nbd.Protocol.CMD_FLAG_NO_HOLE;
+import static io.lumeo.nbd.protocol.Protocol.CMD_FLAG_FUA;
+import static io.lumeo.nbd.protocol.Protocol.CMD_FLAG_NO_HOLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.nbd.RawClient.SimpleReply;
+import io.lumeo.nbd.protocol.Command;
+import io.lumeo.nbd.server.ServerFixture;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.thin.Pool;

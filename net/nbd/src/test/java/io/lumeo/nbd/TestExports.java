@@ -10,16 +10,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// Exports for tests; counts how many are open.
-final class TestExports implements Exports {
+public final class TestExports implements Exports {
   private final Map<String, BlockDevice> devices = new ConcurrentSkipListMap<>();
   private final AtomicInteger open = new AtomicInteger();
   private final AtomicInteger opened = new AtomicInteger();
 
-  static TestExports of(String name, BlockDevice device) {
+  public static TestExports of(String name, BlockDevice device) {
     return new TestExports().with(name, device);
   }
 
-  TestExports with(String name, BlockDevice device) {
+  public TestExports with(String name, BlockDevice device) {
     devices.put(name, device);
     return this;
   }
@@ -31,11 +31,11 @@ final class TestExports implements Exports {
     }
   }
 
-  int openCount() {
+  public int openCount() {
     return open.get();
   }
 
-  int openedCount() {
+  public int openedCount() {
     return opened.get();
   }
 

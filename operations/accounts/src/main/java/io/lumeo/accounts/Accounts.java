@@ -1,12 +1,12 @@
 package io.lumeo.accounts;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.Sha256;
 import io.lumeo.http.Role;
 import io.lumeo.http.Scope;
 import io.lumeo.http.Secrets;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.storage.Sha256;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

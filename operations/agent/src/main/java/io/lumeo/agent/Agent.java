@@ -1,6 +1,11 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.runs.Migration;
+import io.lumeo.agent.change.ChangeRecorder;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.migration.Migration;
+import io.lumeo.agent.process.ClockWatch;
+import io.lumeo.agent.process.Supervisor;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
@@ -12,10 +17,10 @@ import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationSource;
-import io.lumeo.configuration.HostSettings;
-import io.lumeo.configuration.Mistake;
 import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.Secrets;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.syntax.Mistake;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.Database;
 import java.io.IOException;
@@ -220,7 +225,7 @@ public final class Agent implements AutoCloseable {
 
   /// The same, notifying the supervisor of readiness, liveness and shutdown. The agent is alive
   /// while this thread runs, the state file is not blocked, and no loop hangs.
-  void run(Supervisor supervisor) throws IOException, InterruptedException {
+  public void run(Supervisor supervisor) throws IOException, InterruptedException {
     note("agent.start", AuditResult.DONE, "%d hosts".formatted(configuration().hosts().size()));
     var jobs = new LoopGroup();
     // One loop per job, so that alerts wait neither for a broken forecast nor for an audit check.

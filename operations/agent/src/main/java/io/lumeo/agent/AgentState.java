@@ -1,5 +1,8 @@
 package io.lumeo.agent;
 
+import io.lumeo.agent.change.ChangeRecorder;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;

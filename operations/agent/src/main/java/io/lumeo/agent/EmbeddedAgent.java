@@ -1,7 +1,10 @@
 package io.lumeo.agent;
 
+import io.lumeo.agent.process.PendingReload;
+import io.lumeo.agent.process.Signals;
+import io.lumeo.agent.process.Supervisor;
 import io.lumeo.configuration.ConfigurationSource;
-import io.lumeo.configuration.HostSettings;
+import io.lumeo.configuration.settings.HostSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -2,11 +2,11 @@ package io.lumeo.agent;
 
 import io.lumeo.commands.Commands;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.HostSettings;
-import io.lumeo.storage.Advisor;
-import io.lumeo.storage.CommandTarget;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.CommandTarget;
 import java.util.List;
 import java.util.Optional;
 

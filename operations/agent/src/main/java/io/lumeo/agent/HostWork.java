@@ -1,13 +1,16 @@
 package io.lumeo.agent;
 
 import io.lumeo.agent.InstrumentedCommands.Prefetch;
+import io.lumeo.agent.change.PlanRecovery;
+import io.lumeo.agent.process.ClockWatch;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.agent.runs.GrowthRun;
 import io.lumeo.agent.runs.Replicator;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.ScheduledMaintenance;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.alerts.Quantity;
-import io.lumeo.configuration.GrowthSettings;
+import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.policies.PollInterval;
 import io.lumeo.storage.Inventory;

@@ -1,15 +1,15 @@
 package io.lumeo.agent;
 
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.storage.Advisor;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.ForwardingSystem;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Plan;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.CheckResult;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;

@@ -1,11 +1,13 @@
 package io.lumeo.agent;
 
+import io.lumeo.agent.process.Heartbeat;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.Executed;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
-import io.lumeo.storage.Plan;
+import io.lumeo.storage.plan.Plan;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -26,12 +28,12 @@ public final class InstrumentedCommands implements Commands {
 
   /// Captures the commands of a plan and of its undo steps, so that the audit log holds what was
   /// executed and not what was planned.
-  record Transcript(Plan plan, List<Executed> lines) {
-    Transcript(Plan plan) {
+  public record Transcript(Plan plan, List<Executed> lines) {
+    public Transcript(Plan plan) {
       this(plan, new CopyOnWriteArrayList<>());
     }
 
-    <T, X extends Throwable> T during(ScopedValue.CallableOp<T, X> work) throws X {
+    public <T, X extends Throwable> T during(ScopedValue.CallableOp<T, X> work) throws X {
       return ScopedValue.where(TRANSCRIPT, this).call(work);
     }
 

@@ -1,11 +1,11 @@
 package io.lumeo.agent;
 
-import io.lumeo.alerts.Channel;
-import io.lumeo.alerts.SecretSource;
+import io.lumeo.alerts.channel.Channel;
+import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.DatabaseSettings;
-import io.lumeo.configuration.PolicySettings;
 import io.lumeo.configuration.Secrets;
+import io.lumeo.configuration.settings.DatabaseSettings;
+import io.lumeo.configuration.settings.PolicySettings;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;

@@ -1,13 +1,15 @@
 package io.lumeo.agent;
 
+import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.Intent;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.common.Progress;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.policies.RunPlanner;
 import io.lumeo.policies.Timetable;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -74,7 +76,7 @@ public record RunContext(
     return Intent.scheduled(actor, verb, name(), target);
   }
 
-  /// Changes the host; see [ChangeService#attempt].
+  /// Changes the host; see [io.lumeo.agent.change.ChangeService#attempt].
   public ActionResult attempt(Intent intent, Change change, String reason) throws IOException {
     return state.changes().attempt(system(), intent, change, reason, Progress.none());
   }

@@ -1,11 +1,11 @@
 package io.lumeo.agent;
 
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.NameResolver;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

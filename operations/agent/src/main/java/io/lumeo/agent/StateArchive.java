@@ -1,14 +1,14 @@
 package io.lumeo.agent;
 
+import io.lumeo.common.Sha256;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.Secrets;
-import io.lumeo.configuration.SourceText;
+import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateLocation;
-import io.lumeo.storage.Sha256;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;

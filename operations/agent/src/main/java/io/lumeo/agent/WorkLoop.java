@@ -1,5 +1,7 @@
 package io.lumeo.agent;
 
+import io.lumeo.agent.process.Heartbeat;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.lumeo.agent;
 
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.PostgresServer;
+import io.lumeo.testing.rig.PostgresServer;
 
 /// The same, remembered in PostgreSQL.
 @Nightly

@@ -1,7 +1,8 @@
 package io.lumeo.agent;
 
+import io.lumeo.agent.process.ClockWatch;
 import io.lumeo.commands.Commands;
-import io.lumeo.configuration.HostSettings;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;

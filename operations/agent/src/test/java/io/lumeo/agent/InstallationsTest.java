@@ -6,7 +6,7 @@ import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.state.Database;
-import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.naming.OwnTags;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.lumeo.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.alerts.WebhookChannel;
+import io.lumeo.alerts.channel.WebhookChannel;
 import io.lumeo.configuration.Secrets;
 import java.io.IOException;
 import java.nio.file.Files;

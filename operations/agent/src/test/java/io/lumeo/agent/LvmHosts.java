@@ -1,7 +1,8 @@
 package io.lumeo.agent;
 
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.commands.Commands;
-import io.lumeo.configuration.HostSettings;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.LvmSystem;
 import io.lumeo.lvm.VolumeDevices;

@@ -2,6 +2,7 @@ package io.lumeo.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;

@@ -1,5 +1,7 @@
 package io.lumeo.agent;
 
+import io.lumeo.agent.change.ChangeRecorder;
+import io.lumeo.agent.change.ChangeService;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditQuery;
@@ -10,10 +12,10 @@ import io.lumeo.audit.Verification;
 import io.lumeo.commands.Commands;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.Secrets;
-import io.lumeo.configuration.SourceText;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.state.Database;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.testing.ScriptedCommands;

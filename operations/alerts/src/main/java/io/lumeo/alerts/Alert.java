@@ -1,11 +1,12 @@
 package io.lumeo.alerts;
 
+import io.lumeo.alerts.metrics.Observation;
+import io.lumeo.common.Sha256;
+import io.lumeo.common.json.Records;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.Records;
-import io.lumeo.storage.Sha256;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

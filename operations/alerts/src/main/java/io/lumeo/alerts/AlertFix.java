@@ -2,8 +2,8 @@ package io.lumeo.alerts;
 
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.ChangeRemedies;
+import io.lumeo.storage.health.ChangeRemedies;
+import io.lumeo.storage.plan.Change;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.lumeo.alerts;
 
-import io.lumeo.storage.HostShell;
+import io.lumeo.storage.health.HostShell;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;

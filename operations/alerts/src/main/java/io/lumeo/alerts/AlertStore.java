@@ -1,9 +1,10 @@
 package io.lumeo.alerts;
 
+import io.lumeo.alerts.channel.AlertJson;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

@@ -1,12 +1,12 @@
 package io.lumeo.alerts;
 
-import static io.lumeo.storage.Words.quoted;
+import static io.lumeo.common.text.Words.quoted;
 import static java.time.temporal.ChronoUnit.MINUTES;
 
 import io.lumeo.problem.MessageCatalog;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.HostShell;
+import io.lumeo.storage.health.HostShell;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;

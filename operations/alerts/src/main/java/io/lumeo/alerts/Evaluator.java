@@ -1,10 +1,13 @@
 package io.lumeo.alerts;
 
 import io.lumeo.alerts.Alert.Announcement;
+import io.lumeo.alerts.metrics.Metric;
+import io.lumeo.alerts.metrics.Observation;
+import io.lumeo.alerts.metrics.Observations;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.Advisor;
+import io.lumeo.storage.health.Advisor;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

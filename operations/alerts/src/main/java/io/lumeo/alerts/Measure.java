@@ -1,5 +1,7 @@
 package io.lumeo.alerts;
 
+import io.lumeo.alerts.metrics.Metric;
+import io.lumeo.alerts.metrics.Observation;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;

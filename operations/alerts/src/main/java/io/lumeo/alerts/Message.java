@@ -41,7 +41,7 @@ public record Message(String id, Instant at, List<Notice> notices) {
     return lines.toString();
   }
 
-  static String heading(Notice notice) {
+  public static String heading(Notice notice) {
     var word = notice.severity().word().toUpperCase(Locale.ROOT);
     return switch (notice.kind()) {
       case FIRING -> word + ": ";

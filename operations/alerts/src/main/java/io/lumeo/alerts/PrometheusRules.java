@@ -1,6 +1,6 @@
 package io.lumeo.alerts;
 
-import io.lumeo.format.YamlWriter;
+import io.lumeo.common.text.YamlWriter;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.lumeo.alerts;
 
-import static io.lumeo.storage.Words.roughBytes;
+import static io.lumeo.common.text.Words.roughBytes;
 
 import java.util.Locale;
 

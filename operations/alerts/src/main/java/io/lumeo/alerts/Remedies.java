@@ -2,10 +2,10 @@ package io.lumeo.alerts;
 
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.Advisor;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.plan.Change;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

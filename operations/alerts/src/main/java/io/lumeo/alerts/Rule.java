@@ -1,10 +1,11 @@
 package io.lumeo.alerts;
 
+import io.lumeo.alerts.metrics.Metric;
+import io.lumeo.common.json.Records;
 import io.lumeo.problem.MessageCatalog;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.Records;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -15,6 +15,7 @@ import io.lumeo.alerts.Measure.Age;
 import io.lumeo.alerts.Measure.Gauge;
 import io.lumeo.alerts.Measure.Ratio;
 import io.lumeo.alerts.Rule.Step;
+import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
@@ -49,7 +50,8 @@ public final class Rules {
     return ALL;
   }
 
-  /// The used share at which each rule on a ratio first fires, for [io.lumeo.storage.Advisor].
+  /// The used share at which each rule on a ratio first fires, for
+  /// [io.lumeo.storage.health.Advisor].
   public static Map<ProblemCode, Double> usageLimits(List<Rule> rules) {
     var limits = new EnumMap<ProblemCode, Double>(ProblemCode.class);
     for (var rule : rules) {

@@ -1,7 +1,7 @@
 package io.lumeo.alerts;
 
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.Health;
+import io.lumeo.storage.health.Health;
 
 /// The displayed state of a system, pool or volume, from best to worst. See [StatusBoard].
 public enum Status {

@@ -2,9 +2,9 @@ package io.lumeo.alerts;
 
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.NameResolver;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

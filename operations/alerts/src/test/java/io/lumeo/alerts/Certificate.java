@@ -11,10 +11,10 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /// A certificate for `hook.example` and for 127.0.0.1, and the trust in it.
-record Certificate(Path file, SSLContext context) {
-  static final String PASSWORD = "changeit";
+public record Certificate(Path file, SSLContext context) {
+  public static final String PASSWORD = "changeit";
 
-  static Certificate in(Path folder)
+  public static Certificate in(Path folder)
       throws IOException, InterruptedException, GeneralSecurityException {
     var file = folder.resolve("key.p12");
     var keytool =

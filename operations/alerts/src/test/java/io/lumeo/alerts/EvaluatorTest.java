@@ -7,6 +7,7 @@ import static io.lumeo.alerts.Seen.up;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.Rule.Step;
+import io.lumeo.alerts.metrics.Observation;
 import io.lumeo.problem.Severity;
 import io.lumeo.testing.SeededTest;
 import java.time.Duration;

@@ -1,11 +1,11 @@
 package io.lumeo.alerts;
 
 import io.lumeo.storage.FileSystem;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
 import io.lumeo.testing.SampleTraits;
 import java.time.Instant;
 import java.util.Collections;
@@ -13,17 +13,17 @@ import java.util.List;
 import java.util.Set;
 
 /// A host with a volume group, a thin pool, and volumes of every kind.
-final class Inventories {
-  static final long GIB = 1L << 30;
-  static final Instant TAKEN = Instant.parse("2026-03-01T12:00:00Z");
+public final class Inventories {
+  public static final long GIB = 1L << 30;
+  public static final Instant TAKEN = Instant.parse("2026-03-01T12:00:00Z");
 
   private Inventories() {}
 
-  static Inventory db1() {
+  public static Inventory db1() {
     return of(Health.ok(), new Pool.SelfExtension(80, 20, true, null), false);
   }
 
-  static Inventory of(Health poolHealth, Pool.SelfExtension rule, boolean missing) {
+  public static Inventory of(Health poolHealth, Pool.SelfExtension rule, boolean missing) {
     var group =
         new Pool(
             "vg-uuid",

@@ -11,15 +11,16 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /// A web server that keeps what is posted to it.
-final class Receiver implements AutoCloseable {
-  record Request(String method, String path, Map<String, List<String>> headers, String body) {
-    String header(String name) {
+public final class Receiver implements AutoCloseable {
+  public record Request(
+      String method, String path, Map<String, List<String>> headers, String body) {
+    public String header(String name) {
       return headers.getOrDefault(name, List.of("")).getFirst();
     }
   }
 
-  final List<Request> requests = new CopyOnWriteArrayList<>();
-  volatile int status = 200;
+  public final List<Request> requests = new CopyOnWriteArrayList<>();
+  public volatile int status = 200;
   private final HttpServer server;
 
   private Receiver(HttpServer server) {
@@ -43,20 +44,20 @@ final class Receiver implements AutoCloseable {
     server.start();
   }
 
-  static Receiver open() throws IOException {
+  public static Receiver open() throws IOException {
     return new Receiver(
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0));
   }
 
-  URI at(String path) {
+  public URI at(String path) {
     return URI.create("http://127.0.0.1:%d%s".formatted(server.getAddress().getPort(), path));
   }
 
-  int port() {
+  public int port() {
     return server.getAddress().getPort();
   }
 
-  Request only() {
+  public Request only() {
     if (requests.size() != 1) {
       throw new AssertionError("one request was expected: " + requests);
     }

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.alerts.Measure.Gauge;
 import io.lumeo.alerts.Rule.Step;
+import io.lumeo.alerts.metrics.Metric;
+import io.lumeo.alerts.metrics.Observation;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.HostShell;
+import io.lumeo.storage.health.HostShell;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Files;

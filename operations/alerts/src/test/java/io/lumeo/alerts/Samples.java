@@ -1,11 +1,19 @@
 package io.lumeo.alerts;
 
+import io.lumeo.alerts.channel.AlertJson;
+import io.lumeo.alerts.channel.Channel;
+import io.lumeo.alerts.channel.ChannelContext;
+import io.lumeo.alerts.channel.DeliveryFailure;
+import io.lumeo.alerts.channel.ProgramRunner;
+import io.lumeo.alerts.channel.Secret;
+import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.alerts.metrics.Observation;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.HostShell;
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
+import io.lumeo.storage.health.HostShell;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -18,27 +26,27 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /// Messages to be sent, and channels that take them.
-final class Samples {
-  static final Instant AT = Instant.parse("2026-03-01T12:00:00Z");
+public final class Samples {
+  public static final Instant AT = Instant.parse("2026-03-01T12:00:00Z");
 
-  static final ChannelContext CONTEXT =
+  public static final ChannelContext CONTEXT =
       context((_, _, _) -> new ProgramRunner.Ending(0, ""), () -> AT);
 
   private Samples() {}
 
-  static Message firing(String lv) {
+  public static Message firing(String lv) {
     return message(notice(Notice.Kind.FIRING, lv));
   }
 
-  static Message resolved(String lv) {
+  public static Message resolved(String lv) {
     return message(notice(Notice.Kind.RESOLVED, lv));
   }
 
-  static Message message(Notice... notices) {
+  public static Message message(Notice... notices) {
     return new Message("1772366400000-00ff", AT, List.of(notices));
   }
 
-  static Notice notice(Notice.Kind kind, String lv) {
+  public static Notice notice(Notice.Kind kind, String lv) {
     var labels = new TreeMap<>(Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", lv));
     var alert = alert("SnapshotFull", labels, 0.95, AT.minusSeconds(90));
     var extension = RemedyAction.EXTEND_SNAPSHOT_STORE.of("vg0/" + lv, "2G");
@@ -59,12 +67,12 @@ final class Samples {
         .at(2, since, List.of(since));
   }
 
-  static SecretSource written(Object secret) {
+  public static SecretSource written(Object secret) {
     return new SecretSource.Written(Secret.of(secret.toString()));
   }
 
   /// Reads the secrets that are written out.
-  static ChannelContext context(ProgramRunner programs, InstantSource clock) {
+  public static ChannelContext context(ProgramRunner programs, InstantSource clock) {
     return new ChannelContext(source -> ((SecretSource.Written) source).secret(), programs, clock);
   }
 
@@ -118,12 +126,12 @@ final class Samples {
     }
   }
 
-  static JsonNode json(String text) {
+  public static JsonNode json(String text) {
     return JsonMapper.shared().readTree(text);
   }
 
   /// The value after it was stored and read back.
-  static <T> T stored(T value, Class<T> type) {
+  public static <T> T stored(T value, Class<T> type) {
     try {
       return AlertJson.stored(Json.text(value), type);
     } catch (InvalidJson e) {

@@ -1,5 +1,6 @@
 package io.lumeo.alerts;
 
+import io.lumeo.alerts.metrics.Observation;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -8,13 +9,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /// A look after another, with what was seen and told.
-final class Seen {
+public final class Seen {
   static final Instant START = Instant.parse("2026-03-01T00:00:00Z");
 
   AlertSettings settings = AlertSettings.defaults();
   AlertState state = AlertState.empty();
   Instant now = START;
-  Evaluation last = new Evaluation(AlertState.empty(), Optional.empty(), List.of());
+  public Evaluation last = new Evaluation(AlertState.empty(), Optional.empty(), List.of());
   final List<String> told = new ArrayList<>();
 
   /// Looks at what is there now.

@@ -1,6 +1,6 @@
 package io.lumeo.audit;
 
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Records;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

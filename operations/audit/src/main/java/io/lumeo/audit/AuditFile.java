@@ -1,6 +1,6 @@
 package io.lumeo.audit;
 
-import io.lumeo.storage.DurableFiles;
+import io.lumeo.common.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -3,10 +3,10 @@ package io.lumeo.audit;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Records;
-import io.lumeo.storage.Sha256;
+import io.lumeo.common.Sha256;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;

@@ -1,6 +1,6 @@
 package io.lumeo.audit;
 
-import io.lumeo.storage.RetryWindow;
+import io.lumeo.common.RetryWindow;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;

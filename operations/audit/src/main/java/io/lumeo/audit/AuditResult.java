@@ -1,6 +1,6 @@
 package io.lumeo.audit;
 
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Records;
 
 /// The result of an audited action.
 public enum AuditResult {

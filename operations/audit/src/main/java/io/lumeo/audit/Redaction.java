@@ -1,6 +1,6 @@
 package io.lumeo.audit;
 
-import io.lumeo.storage.UrlCredentials;
+import io.lumeo.common.text.UrlCredentials;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.function.Supplier;

@@ -2,7 +2,7 @@ package io.lumeo.audit;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import io.lumeo.storage.Words;
+import io.lumeo.common.text.Words;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

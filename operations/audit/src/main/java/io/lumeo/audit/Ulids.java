@@ -1,6 +1,6 @@
 package io.lumeo.audit;
 
-import io.lumeo.storage.Ulid;
+import io.lumeo.common.Ulid;
 import java.time.Instant;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package io.lumeo.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.testing.SmallDisk;
+import io.lumeo.testing.rig.SmallDisk;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,7 +1,15 @@
 package io.lumeo.configuration;
 
-import static io.lumeo.format.YamlWriter.quoted;
+import static io.lumeo.common.text.YamlWriter.quoted;
 
+import io.lumeo.configuration.syntax.Mistake;
+import io.lumeo.configuration.syntax.Place;
+import io.lumeo.configuration.syntax.Scalars;
+import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.syntax.Words;
+import io.lumeo.configuration.syntax.WrongValue;
+import io.lumeo.configuration.syntax.Yaml;
+import io.lumeo.configuration.syntax.YamlText;
 import io.lumeo.problem.RemedyAction;
 import java.math.BigDecimal;
 import java.util.ArrayList;

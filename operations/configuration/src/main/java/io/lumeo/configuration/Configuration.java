@@ -1,11 +1,29 @@
 package io.lumeo.configuration;
 
 import io.lumeo.alerts.AlertSettings;
-import io.lumeo.alerts.Channel;
+import io.lumeo.alerts.channel.Channel;
+import io.lumeo.common.json.Records;
+import io.lumeo.configuration.settings.AlertKeys;
+import io.lumeo.configuration.settings.AuditSettings;
+import io.lumeo.configuration.settings.ChannelKeys;
+import io.lumeo.configuration.settings.DatabaseSettings;
+import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.settings.MetricsSettings;
+import io.lumeo.configuration.settings.MonitorSettings;
+import io.lumeo.configuration.settings.OverProvisioningSettings;
+import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.configuration.settings.ReportSettings;
+import io.lumeo.configuration.settings.ServerSettings;
+import io.lumeo.configuration.settings.TrashSettings;
+import io.lumeo.configuration.settings.TrimSettings;
+import io.lumeo.configuration.syntax.Scalars;
+import io.lumeo.configuration.syntax.Section;
+import io.lumeo.configuration.syntax.Values;
+import io.lumeo.configuration.syntax.Words;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.state.StateLocation.SqliteFile;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,7 +59,7 @@ public record Configuration(
   /// The main file where none is named.
   public static final Path USUAL_FILE = Path.of("/etc/lumeo/lumeo.yaml");
 
-  static final Section<Configuration> SECTION =
+  public static final Section<Configuration> SECTION =
       Section.of(Configuration.class, "configuration", "What lumeo's agent and server are told")
           .defaulting(
               "state", Scalars.PATH, "/var/lib/lumeo", "the folder that operations remember in")

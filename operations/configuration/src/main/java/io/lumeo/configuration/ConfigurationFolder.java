@@ -1,6 +1,8 @@
 package io.lumeo.configuration;
 
-import io.lumeo.storage.DurableFiles;
+import io.lumeo.common.DurableFiles;
+import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.syntax.YamlText;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,8 +1,10 @@
 package io.lumeo.configuration;
 
+import io.lumeo.common.Sha256;
+import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.syntax.Words;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.storage.Sha256;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;

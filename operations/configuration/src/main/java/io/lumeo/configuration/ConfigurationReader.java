@@ -1,5 +1,12 @@
 package io.lumeo.configuration;
 
+import io.lumeo.configuration.syntax.Mistake;
+import io.lumeo.configuration.syntax.Place;
+import io.lumeo.configuration.syntax.Reading;
+import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.syntax.Words;
+import io.lumeo.configuration.syntax.Yaml;
+import io.lumeo.configuration.syntax.YamlText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.lumeo.configuration;
 
-import io.lumeo.storage.Json;
+import io.lumeo.common.json.Json;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

@@ -1,5 +1,7 @@
 package io.lumeo.configuration;
 
+import io.lumeo.configuration.syntax.Mistake;
+import io.lumeo.configuration.syntax.SourceText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.configuration.settings.Selector;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,16 @@
 package io.lumeo.configuration;
 
+import io.lumeo.configuration.settings.Glob;
+import io.lumeo.configuration.settings.MigrationSettings;
+import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.configuration.settings.RetentionKeys;
+import io.lumeo.configuration.settings.Selector;
+import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.configuration.syntax.YamlEditor;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.naming.NameResolver;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Comparator;

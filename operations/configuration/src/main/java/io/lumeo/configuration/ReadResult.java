@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.configuration.syntax.Mistake;
 import java.util.List;
 
 /// The result of reading a configuration: a valid one, or all its mistakes.

@@ -1,7 +1,7 @@
 package io.lumeo.configuration;
 
-import io.lumeo.alerts.Secret;
-import io.lumeo.alerts.SecretSource;
+import io.lumeo.alerts.channel.Secret;
+import io.lumeo.alerts.channel.SecretSource;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

@@ -2,6 +2,10 @@ package io.lumeo.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.configuration.settings.Glob;
+import io.lumeo.configuration.settings.GrowthSettings;
+import io.lumeo.configuration.syntax.Mistake;
+import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.policies.Amount;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,6 +3,9 @@ package io.lumeo.configuration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.syntax.Mistake;
+import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.SqliteFile;

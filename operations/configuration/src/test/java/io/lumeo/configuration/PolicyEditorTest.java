@@ -3,6 +3,9 @@ package io.lumeo.configuration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.configuration.settings.Glob;
+import io.lumeo.configuration.settings.Selector;
+import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.List;

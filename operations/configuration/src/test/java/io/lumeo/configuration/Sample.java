@@ -2,6 +2,7 @@ package io.lumeo.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,19 +10,19 @@ import java.nio.file.Path;
 import java.util.List;
 
 /// What the tests read, and how.
-final class Sample {
+public final class Sample {
   static final String FILE = "lumeo.yaml";
   static final Path EXAMPLE = Repository.path(Path.of("docs/lumeo.example.yaml"));
 
-  static final ConfigurationReader READER = new ConfigurationReader();
+  public static final ConfigurationReader READER = new ConfigurationReader();
 
   private Sample() {}
 
-  static SourceText source(String yaml) {
+  public static SourceText source(String yaml) {
     return new SourceText(FILE, yaml);
   }
 
-  static String example() throws IOException {
+  public static String example() throws IOException {
     return Files.readString(EXAMPLE);
   }
 
@@ -32,7 +33,7 @@ final class Sample {
   }
 
   /// The mistakes as people read them, without the name of the file.
-  static List<String> mistakes(String... files) {
+  public static List<String> mistakes(String... files) {
     return switch (read(files)) {
       case ReadResult.Valid valid -> List.of();
       case ReadResult.Refused(var mistakes) ->

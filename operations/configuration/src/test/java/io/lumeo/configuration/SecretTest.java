@@ -3,8 +3,9 @@ package io.lumeo.configuration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.alerts.Secret;
-import io.lumeo.alerts.SecretSource;
+import io.lumeo.alerts.channel.Secret;
+import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.configuration.syntax.Mask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.lumeo.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.testing.SeededTest;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.lumeo.forecasts;
 
+import io.lumeo.forecasts.trend.Statistics;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;

@@ -1,6 +1,6 @@
 package io.lumeo.forecasts;
 
-import io.lumeo.storage.Units;
+import io.lumeo.common.text.Units;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -1,5 +1,10 @@
 package io.lumeo.forecasts;
 
+import io.lumeo.forecasts.trend.BackTest;
+import io.lumeo.forecasts.trend.Band;
+import io.lumeo.forecasts.trend.EvenSeries;
+import io.lumeo.forecasts.trend.Extrapolation;
+import io.lumeo.forecasts.trend.Method;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,5 +1,11 @@
 package io.lumeo.forecasts;
 
+import io.lumeo.forecasts.trend.BackTest;
+import io.lumeo.forecasts.trend.ChangePoints;
+import io.lumeo.forecasts.trend.EvenSeries;
+import io.lumeo.forecasts.trend.Extrapolation;
+import io.lumeo.forecasts.trend.Fit;
+import io.lumeo.forecasts.trend.TheilSenLine;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

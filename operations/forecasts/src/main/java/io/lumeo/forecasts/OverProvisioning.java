@@ -1,9 +1,9 @@
 package io.lumeo.forecasts;
 
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.Words;
 import java.util.Locale;
 
 /// The over-provisioning of a thin pool: its volumes' virtual sizes against its real size. At a

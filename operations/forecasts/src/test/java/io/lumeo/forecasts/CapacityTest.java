@@ -4,14 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
-import io.lumeo.storage.Health;
+import io.lumeo.common.json.Records;
+import io.lumeo.forecasts.trend.FastBurn;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Layout;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
+import io.lumeo.storage.health.Health;
 import io.lumeo.testing.SampleTraits;
 import java.time.Duration;
 import java.time.Instant;

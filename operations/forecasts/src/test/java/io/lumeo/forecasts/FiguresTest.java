@@ -2,6 +2,8 @@ package io.lumeo.forecasts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.forecasts.trend.Band;
+import io.lumeo.forecasts.trend.Method;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,6 +3,7 @@ package io.lumeo.forecasts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.lumeo.forecasts.trend.Method;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.SeededTest;
 import java.time.Duration;

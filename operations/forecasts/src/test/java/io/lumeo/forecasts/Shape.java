@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 /// How pools fill, as series that are the same on every machine: 15-minute values in GiB over the
 /// years, made from a seed. Noise is what one day differs from the line, not one quarter of an
 /// hour.
-enum Shape {
+public enum Shape {
   FLAT("nothing grows", 0.2) {
     @Override
     double level(double day, SplittableRandom days) {
@@ -113,7 +113,7 @@ enum Shape {
     return events;
   }
 
-  static Instant at(double day) {
+  public static Instant at(double day) {
     return START.plusSeconds(Math.round(day * 24 * 3600));
   }
 }

@@ -3,7 +3,7 @@ package io.lumeo.forecasts;
 import io.lumeo.state.PostgresAddress;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.PostgresDatabase;
-import io.lumeo.testing.PostgresServer;
+import io.lumeo.testing.rig.PostgresServer;
 import java.nio.file.Path;
 import java.util.Optional;
 

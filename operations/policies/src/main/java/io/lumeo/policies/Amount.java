@@ -1,6 +1,6 @@
 package io.lumeo.policies;
 
-import io.lumeo.storage.Words;
+import io.lumeo.common.text.Words;
 
 /// A size, in bytes or as a percentage.
 

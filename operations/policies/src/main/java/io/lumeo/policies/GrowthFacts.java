@@ -1,8 +1,8 @@
 package io.lumeo.policies;
 
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
+import io.lumeo.storage.health.Health;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.lumeo.policies;
 
+import io.lumeo.common.text.Words;
 import io.lumeo.policies.GrowthDecision.AddDevices;
 import io.lumeo.policies.GrowthDecision.Blocked;
 import io.lumeo.policies.GrowthDecision.Delegated;
 import io.lumeo.policies.GrowthDecision.Grow;
 import io.lumeo.policies.GrowthDecision.Nothing;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.health.Health;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

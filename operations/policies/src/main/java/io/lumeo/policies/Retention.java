@@ -1,7 +1,7 @@
 package io.lumeo.policies;
 
+import io.lumeo.common.text.Words;
 import io.lumeo.policies.RetentionPlan.Verdict;
-import io.lumeo.storage.Words;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZonedDateTime;

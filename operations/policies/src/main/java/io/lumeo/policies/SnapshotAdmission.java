@@ -1,14 +1,14 @@
 package io.lumeo.policies;
 
+import io.lumeo.common.text.Words;
 import io.lumeo.policies.Admission.Admitted;
 import io.lumeo.policies.Admission.DeleteFirst;
 import io.lumeo.policies.Admission.Refused;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.health.Health;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;

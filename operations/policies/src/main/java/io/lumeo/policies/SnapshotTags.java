@@ -1,8 +1,8 @@
 package io.lumeo.policies;
 
-import io.lumeo.storage.Health;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.naming.OwnTags;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.EnumSet;

@@ -1,6 +1,6 @@
 package io.lumeo.policies;
 
-import io.lumeo.storage.Words;
+import io.lumeo.common.text.Words;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -2,9 +2,9 @@ package io.lumeo.policies;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
+import io.lumeo.storage.health.Health;
 import io.lumeo.testing.SampleTraits;
 import java.util.Set;
 import java.util.TreeSet;

@@ -3,9 +3,9 @@ package io.lumeo.policies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.policies.SnapshotFacts.State;
-import io.lumeo.storage.Health;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.naming.OwnTags;
 import java.time.Instant;
 import java.util.Set;
 import java.util.SortedSet;

@@ -2,8 +2,8 @@ package io.lumeo.reports;
 
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.Thresholds;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Usage;
+import io.lumeo.storage.health.Health;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 

@@ -5,15 +5,15 @@ import static io.lumeo.reports.ReportPage.Text.plain;
 
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.Thresholds;
+import io.lumeo.common.text.Words;
 import io.lumeo.problem.Severity;
 import io.lumeo.reports.ReportPage.Chart;
 import io.lumeo.reports.ReportPage.Figure;
 import io.lumeo.reports.ReportPage.Style;
 import io.lumeo.reports.ReportPage.Text;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.health.Health;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.lumeo.service;
 
-import io.lumeo.agent.ChangeResult;
+import io.lumeo.agent.change.ChangeResult;
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.PlanView;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.PlanView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,7 @@ package io.lumeo.service;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.naming.NameResolver;
 import java.util.Optional;
 import java.util.function.Function;
 

@@ -1,9 +1,9 @@
 package io.lumeo.service;
 
-import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.runs.RunReport;
-import io.lumeo.storage.Plan;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.plan.Plan;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

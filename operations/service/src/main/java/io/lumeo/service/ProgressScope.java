@@ -1,6 +1,6 @@
 package io.lumeo.service;
 
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
 
 /// A progress listener that is closed when its work ends.
 public interface ProgressScope extends Progress, AutoCloseable {

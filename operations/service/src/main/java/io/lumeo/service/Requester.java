@@ -1,6 +1,6 @@
 package io.lumeo.service;
 
-import io.lumeo.storage.Address;
+import io.lumeo.storage.naming.Address;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,20 +1,20 @@
 package io.lumeo.service;
 
-import io.lumeo.agent.Author;
-import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.change.Author;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.HostSettings;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.config.ConfigurationStore;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.NameResolver;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;

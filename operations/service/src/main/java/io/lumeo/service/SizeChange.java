@@ -1,7 +1,7 @@
 package io.lumeo.service;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.Words;
+import io.lumeo.common.text.Words;
 
 /// A new size, or with a sign how much more or less: `20G`, `+5G`, `-1G`.
 ///

@@ -1,9 +1,9 @@
 package io.lumeo.service;
 
-import io.lumeo.agent.ChangeRecorder;
-import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.RunContext;
+import io.lumeo.agent.change.ChangeRecorder;
+import io.lumeo.agent.change.ChangeService;
 import io.lumeo.storage.Inventory;
 import java.io.IOException;
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.state.StateLocation.Password;
 import io.lumeo.state.StateLocation.PostgresDatabase;
-import io.lumeo.testing.PostgresServer;
+import io.lumeo.testing.rig.PostgresServer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

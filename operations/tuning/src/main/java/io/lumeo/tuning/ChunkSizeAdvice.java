@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-import static io.lumeo.storage.Words.roughBytes;
+import static io.lumeo.common.text.Words.roughBytes;
 
 import io.lumeo.forecasts.TuningResult;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package io.lumeo.tuning;
 
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

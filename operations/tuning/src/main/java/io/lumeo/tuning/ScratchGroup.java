@@ -1,11 +1,11 @@
 package io.lumeo.tuning;
 
-import static io.lumeo.storage.Words.roughBytes;
+import static io.lumeo.common.text.Words.roughBytes;
 
 import io.lumeo.commands.Command;
+import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.LvmCommand;
-import io.lumeo.storage.DeferredInterrupt;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.Partial;

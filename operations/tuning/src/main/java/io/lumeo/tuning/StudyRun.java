@@ -1,7 +1,7 @@
 package io.lumeo.tuning;
 
+import io.lumeo.common.Progress;
 import io.lumeo.forecasts.TuningResult;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import java.time.Instant;
 import java.util.ArrayList;

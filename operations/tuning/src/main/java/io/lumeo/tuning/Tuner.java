@@ -1,10 +1,10 @@
 package io.lumeo.tuning;
 
 import io.lumeo.commands.Commands;
+import io.lumeo.common.Progress;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResults;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import java.time.InstantSource;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-import static io.lumeo.storage.Words.roughBytes;
+import static io.lumeo.common.text.Words.roughBytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.forecasts.TuningResult;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.commands.Commands;
+import io.lumeo.common.Progress;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResults;
 import io.lumeo.state.Database;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.SeededTest;

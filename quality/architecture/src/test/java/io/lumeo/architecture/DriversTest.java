@@ -61,7 +61,7 @@ class DriversTest {
   void driversLeaveTheSharedRulesToThePlanBuilder() {
     var drivers =
         List.of("io.lumeo.pools", "io.lumeo.lvm", "io.lumeo.ceph", "io.lumeo.cluster.driver");
-    var builders = Production.CLASSES.get("io.lumeo.storage.PlanBuilder").getSubclasses();
+    var builders = Production.CLASSES.get("io.lumeo.storage.plan.PlanBuilder").getSubclasses();
     assertThat(builders.stream().map(type -> type.getPackageName()))
         .containsOnlyOnceElementsOf(drivers);
 

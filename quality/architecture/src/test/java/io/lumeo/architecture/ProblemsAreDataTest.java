@@ -19,7 +19,7 @@ class ProblemsAreDataTest {
   void onlyTheCliSpellsCommandLines() throws IOException {
     assertThat(sourcesMatching("(?<![\\w/=])lumeo [a-z\"-]|add\\(\"lumeo\"\\)"))
         .filteredOn(file ->
-            Stream.of("app/cli", "server", "quality")
+            Stream.of("app/cli", "app/server", "quality")
                 .noneMatch(module -> file.startsWith(Production.ROOT.resolve(module).normalize())))
         .map(ProblemsAreDataTest::className)
         .isNotEmpty()

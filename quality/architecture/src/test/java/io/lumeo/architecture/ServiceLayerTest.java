@@ -17,7 +17,7 @@ class ServiceLayerTest {
   void frontEndsNeverBuildAChange() {
     assertOnlyServicesCall(call ->
         call.getName().equals("<init>")
-            && call.getTargetOwner().isAssignableTo("io.lumeo.storage.Change"));
+            && call.getTargetOwner().isAssignableTo("io.lumeo.storage.plan.Change"));
   }
 
   @Test

@@ -61,7 +61,7 @@ class TestSelectionTest {
 
   @Test
   void aSourceAffectsItsModuleThoseThatUseItAndWhatProvesThem() {
-    assertThat(affectedBy("net/nbd/src/main/java/io/lumeo/nbd/NbdServer.java"))
+    assertThat(affectedBy("net/nbd/src/main/java/io/lumeo/nbd/server/NbdServer.java"))
         .contains("module net/nbd", "module app/rest", "module app/cli", "module app/server")
         .contains("test QemuReadsOurExportIT", "test MountIT")
         .doesNotContain("module engine/thin", "module drivers/lvm", "test LvmGrowthIT")
@@ -70,7 +70,7 @@ class TestSelectionTest {
 
   @Test
   void aTestAffectsItsModuleAloneAndAFixtureThoseThatUseIt() {
-    assertThat(affectedBy("drivers/lvm/src/test/java/io/lumeo/lvm/GuardsTest.java"))
+    assertThat(affectedBy("drivers/lvm/src/test/java/io/lumeo/lvm/plan/GuardsTest.java"))
         .contains("module drivers/lvm")
         .doesNotContain("module app/server", "test LvmGrowthIT");
     assertThat(affectedBy("drivers/lvm/src/test/java/io/lumeo/lvm/SimulatedHost.java"))

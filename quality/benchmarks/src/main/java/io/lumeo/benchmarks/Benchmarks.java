@@ -1,5 +1,14 @@
 package io.lumeo.benchmarks;
 
+import io.lumeo.benchmarks.cluster.ClusterBenchmark;
+import io.lumeo.benchmarks.cluster.CodingBenchmark;
+import io.lumeo.benchmarks.cluster.FilesBenchmark;
+import io.lumeo.benchmarks.cluster.StoreBenchmark;
+import io.lumeo.benchmarks.hosts.AgentBenchmark;
+import io.lumeo.benchmarks.hosts.CarryBenchmark;
+import io.lumeo.benchmarks.hosts.DigestBenchmark;
+import io.lumeo.benchmarks.hosts.DoctorBenchmark;
+import io.lumeo.benchmarks.hosts.SshBenchmark;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,10 +8,10 @@ package io.lumeo.benchmarks;
 ///   none
 /// @param unit printed after it: `×`, ` ms`, ` MiB`
 /// @param target what was aimed at
-record Figure(String what, String measured, double value, String unit, Target target) {
+public record Figure(String what, String measured, double value, String unit, Target target) {
 
   /// What a figure should be.
-  sealed interface Target {
+  public sealed interface Target {
     record AtLeast(double value) implements Target {}
 
     record AtMost(double value) implements Target {}

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// Runs fio and reads what it measured.
-final class Fio {
+public final class Fio {
   /// Where fio's terse output, version 3, has the requests per second of reads and of writes.
   private static final int READ_IOPS = 7;
 
@@ -18,18 +18,20 @@ final class Fio {
   private Fio() {}
 
   /// Reads and writes together, of one job or one group of jobs.
-  static double requestsPerSecond(List<String> options) throws IOException, InterruptedException {
+  public static double requestsPerSecond(List<String> options)
+      throws IOException, InterruptedException {
     return rateOf(Stream.concat(Stream.of("fio"), options.stream()).toList());
   }
 
   /// The same of a whole command, in which `fio` is a word.
-  static double rateOf(List<String> command) throws IOException, InterruptedException {
+  public static double rateOf(List<String> command) throws IOException, InterruptedException {
     var fields = fields(command);
     return Double.parseDouble(fields[READ_IOPS]) + Double.parseDouble(fields[WRITE_IOPS]);
   }
 
   /// The longest time that a write of this command took.
-  static double slowestWriteMillis(List<String> command) throws IOException, InterruptedException {
+  public static double slowestWriteMillis(List<String> command)
+      throws IOException, InterruptedException {
     return Double.parseDouble(fields(command)[SLOWEST_WRITE]) / 1000;
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.benchmarks;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

@@ -4,10 +4,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /// The middle of what was measured: what a noisy machine disturbs least.
-final class Medians {
+public final class Medians {
   private Medians() {}
 
-  static double median(List<Double> values) {
+  public static double median(List<Double> values) {
     var sorted = values.stream().mapToDouble(Double::doubleValue).sorted().toArray();
     if (sorted.length == 0) {
       throw new IllegalArgumentException("no values to take the median of");
@@ -17,7 +17,7 @@ final class Medians {
   }
 
   /// The median of the ratios of values that were measured in turns.
-  static double ofRatios(List<Double> ours, List<Double> theirs) {
+  public static double ofRatios(List<Double> ours, List<Double> theirs) {
     var ratios = new Double[ours.size()];
     Arrays.setAll(ratios, i -> ours.get(i) / theirs.get(i));
     return median(List.of(ratios));

@@ -1,7 +1,7 @@
 package io.lumeo.benchmarks;
 
 import io.lumeo.block.FileDevice;
-import io.lumeo.testing.ThinTools;
+import io.lumeo.testing.rig.ThinTools;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

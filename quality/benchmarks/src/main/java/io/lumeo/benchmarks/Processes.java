@@ -6,16 +6,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /// What the kernel says of the memory of processes.
-final class Processes {
+public final class Processes {
   private Processes() {}
 
   /// The most a process has held resident since it started, in bytes.
-  static long peakResidentBytes(long pid) throws IOException {
+  public static long peakResidentBytes(long pid) throws IOException {
     return memory("/proc/" + pid + "/status", "VmHWM");
   }
 
   /// What a process holds resident now, in bytes.
-  static long residentBytes(long pid) throws IOException {
+  public static long residentBytes(long pid) throws IOException {
     return memory("/proc/" + pid + "/status", "VmRSS");
   }
 
@@ -23,8 +23,8 @@ final class Processes {
   ///
   /// @param own of the process itself
   /// @param children of those it has started and that have ended, and theirs
-  record Times(Duration own, Duration children) {
-    Times minus(Times earlier) {
+  public record Times(Duration own, Duration children) {
+    public Times minus(Times earlier) {
       return new Times(own.minus(earlier.own), children.minus(earlier.children));
     }
   }
@@ -32,7 +32,7 @@ final class Processes {
   /// What a process has used since it started, to a hundredth of a second. From proc(5): the
   /// numbers follow the name, which is in parentheses and may hold any of them; times are in ticks,
   /// of which the kernel promises a hundred a second to whoever reads them.
-  static Times times(long pid) throws IOException {
+  public static Times times(long pid) throws IOException {
     var stat = Files.readString(Path.of("/proc", Long.toString(pid), "stat"));
     var fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
     return new Times(ticks(fields[11], fields[12]), ticks(fields[13], fields[14]));

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /// A program of the machine: run to its end, or kept running while something is measured.
-final class Program implements AutoCloseable {
+public final class Program implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   /// A server that ends makes all that was written durable, and a slow disk may have gigabytes of
@@ -28,14 +28,14 @@ final class Program implements AutoCloseable {
   /// Runs a command to its end and returns what it printed.
   ///
   /// @throws IOException if it fails; the message holds what it said
-  static String run(String... command) throws IOException, InterruptedException {
+  public static String run(String... command) throws IOException, InterruptedException {
     return run(List.of(command));
   }
 
   /// Runs a command to its end and returns what it printed.
   ///
   /// @throws IOException if it fails; the message holds what it said
-  static String run(List<String> command) throws IOException, InterruptedException {
+  public static String run(List<String> command) throws IOException, InterruptedException {
     return run(Set.of(0), command);
   }
 
@@ -43,7 +43,7 @@ final class Program implements AutoCloseable {
   ///
   /// @param fine the statuses that are no failure
   /// @throws IOException if it fails; the message holds what it said
-  static String run(Set<Integer> fine, List<String> command)
+  public static String run(Set<Integer> fine, List<String> command)
       throws IOException, InterruptedException {
     var errors = Files.createTempFile("benchmark", ".err");
     try {
@@ -66,7 +66,7 @@ final class Program implements AutoCloseable {
   }
 
   /// Starts a command and returns when `ready` exists.
-  static Program start(Path ready, Path log, List<String> command)
+  public static Program start(Path ready, Path log, List<String> command)
       throws IOException, InterruptedException {
     var program = launch(log, command);
     var deadline = System.nanoTime() + PATIENCE.toNanos();
@@ -81,7 +81,7 @@ final class Program implements AutoCloseable {
   }
 
   /// Starts a command, and does not wait for it.
-  static Program launch(Path log, List<String> command) throws IOException {
+  public static Program launch(Path log, List<String> command) throws IOException {
     return new Program(
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start(),
         log);
@@ -94,14 +94,14 @@ final class Program implements AutoCloseable {
     started.forEach(ProcessHandle::destroyForcibly);
   }
 
-  long pid() {
+  public long pid() {
     return process.pid();
   }
 
   /// Lets it run for a while.
   ///
   /// @throws IOException if it ends meanwhile; the message holds what it said
-  void runFor(Duration span) throws IOException, InterruptedException {
+  public void runFor(Duration span) throws IOException, InterruptedException {
     if (process.waitFor(span)) {
       throw new IOException("it has ended by itself: " + Files.readString(log));
     }

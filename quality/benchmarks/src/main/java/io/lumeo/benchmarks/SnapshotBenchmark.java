@@ -1,14 +1,14 @@
 package io.lumeo.benchmarks;
 
 import io.lumeo.benchmarks.Figure.Target;
+import io.lumeo.common.Progress;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Serving;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.thin.Volumes;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

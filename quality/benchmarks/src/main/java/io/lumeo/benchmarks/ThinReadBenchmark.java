@@ -1,9 +1,9 @@
 package io.lumeo.benchmarks;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Volumes;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -8,17 +8,17 @@ import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 
 /// Threads that do the same job again and again.
-final class Workers {
+public final class Workers {
   private Workers() {}
 
-  interface Job {
+  public interface Job {
     void run() throws IOException;
   }
 
   /// Tells how often it was done.
   ///
   /// @param again asked before each time
-  static long repeat(int threads, BooleanSupplier again, Job job)
+  public static long repeat(int threads, BooleanSupplier again, Job job)
       throws IOException, InterruptedException {
     Callable<Long> worker =
         () -> {

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.Alerting;
-import io.lumeo.alerts.AlertmanagerChannel;
-import io.lumeo.alerts.ChannelContext;
-import io.lumeo.alerts.Delivery;
-import io.lumeo.alerts.Observation;
-import io.lumeo.alerts.ProgramRunner;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.channel.AlertmanagerChannel;
+import io.lumeo.alerts.channel.ChannelContext;
+import io.lumeo.alerts.channel.Delivery;
+import io.lumeo.alerts.channel.ProgramRunner;
+import io.lumeo.alerts.metrics.Observation;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.state.Database;
 import io.lumeo.testing.Tool;

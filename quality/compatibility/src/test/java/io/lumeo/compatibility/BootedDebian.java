@@ -1,8 +1,8 @@
 package io.lumeo.compatibility;
 
-import io.lumeo.testing.OwnMounts;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
+import io.lumeo.testing.rig.OwnMounts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +16,7 @@ import org.awaitility.Awaitility;
 
 /// A folder with a Debian in it, whose systemd runs as the first process of namespaces of its own:
 /// services are started there as on a machine, and end with it. Needs root.
-final class BootedDebian implements AutoCloseable {
+public final class BootedDebian implements AutoCloseable {
   private static final Duration LONG = Duration.ofMinutes(10);
 
   /// What systemd expects to find, and none of this machine's settings to change.
@@ -55,7 +55,7 @@ final class BootedDebian implements AutoCloseable {
   /// Puts a new Debian of this machine's release into a folder.
   ///
   /// @param packages those beyond the essential ones, with commas
-  static void install(Path tree, String packages) throws IOException {
+  public static void install(Path tree, String packages) throws IOException {
     Tool.named("mmdebstrap")
         .within(Timeouts.LONG_JOB)
         .run(
@@ -74,7 +74,7 @@ final class BootedDebian implements AutoCloseable {
   }
 
   /// The same in the network that these words enter.
-  static BootedDebian boot(Path tree, List<String> network) throws IOException {
+  public static BootedDebian boot(Path tree, List<String> network) throws IOException {
     var cgroup = Files.createDirectory(ownCgroup().resolve("lumeo-" + UUID.randomUUID()));
     var command =
         new ArrayList<>(
@@ -129,7 +129,7 @@ final class BootedDebian implements AutoCloseable {
   }
 
   /// Runs a command there, which must succeed, and answers what it prints.
-  String run(Object... words) {
+  public String run(Object... words) {
     var first =
         systemd()
             .orElseThrow(() -> new AssertionError("systemd has ended: " + namespaces.output()));

@@ -13,8 +13,8 @@ import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.OpenIdProvider;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
-import io.lumeo.thin.PoolFiles;
-import io.lumeo.thin.Volumes;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.net.URI;
@@ -39,7 +39,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("console")
 @Tag("rest")
 @Tag("accounts")
-@Tag("oidc")
 @Tag("reports")
 class ConsoleInChromiumIT {
   private static final int HOURS = 30 * 24;

@@ -15,13 +15,13 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /// Reads, compares and copies what devices hold.
-final class Contents {
+public final class Contents {
   private static final int PIECE_BYTES = 1 << 20;
 
   private Contents() {}
 
   /// What `sha256sum` says of the whole device.
-  static String sha256(BlockDevice device) throws IOException {
+  public static String sha256(BlockDevice device) throws IOException {
     try {
       var digest = MessageDigest.getInstance("SHA-256");
       read(device, digest::update);
@@ -32,7 +32,7 @@ final class Contents {
   }
 
   /// For what is compared with itself later: it costs a fortieth of the above.
-  static long crc32c(BlockDevice device) throws IOException {
+  public static long crc32c(BlockDevice device) throws IOException {
     var checksum = new CRC32C();
     read(device, checksum::update);
     return checksum.getValue();
@@ -68,27 +68,27 @@ final class Contents {
   }
 
   /// Copies the file at `source` to the device.
-  static void load(Path source, BlockDevice target) throws IOException {
+  public static void load(Path source, BlockDevice target) throws IOException {
     try (var file = FileDevice.open(source, FileDevice.Access.READ_ONLY)) {
       copy(file, target);
     }
   }
 
   /// Makes a sparse file of what the device holds.
-  static Path save(BlockDevice source, Path target) throws IOException {
+  public static Path save(BlockDevice source, Path target) throws IOException {
     try (var file = FileDevice.create(target, source.sizeBytes())) {
       copy(source, file);
     }
     return target;
   }
 
-  static byte[] read(BlockDevice device, long offset, int length) throws IOException {
+  public static byte[] read(BlockDevice device, long offset, int length) throws IOException {
     byte[] bytes = new byte[length];
     device.read(offset, MemorySegment.ofArray(bytes));
     return bytes;
   }
 
-  static byte[] random(Random random, int length) {
+  public static byte[] random(Random random, int length) {
     byte[] bytes = new byte[length];
     random.nextBytes(bytes);
     return bytes;

@@ -2,16 +2,17 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.buckets.BucketUrl;
-import io.lumeo.buckets.ObjectStore;
-import io.lumeo.buckets.S3Store;
 import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.compatibility.cluster.S3Cluster;
+import io.lumeo.copies.buckets.BucketUrl;
+import io.lumeo.copies.buckets.ObjectStore;
+import io.lumeo.copies.buckets.S3Store;
 import io.lumeo.server.WholeCommand;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Tool;
-import io.lumeo.thin.PoolFiles;
-import io.lumeo.thin.Volumes;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -30,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// The commands copy snapshots of a real pool to an S3 and back: to a real gateway of ours over
 /// TLS, and to MinIO.
 @Nightly
-@Tag("buckets")
 @Tag("copies")
 @Tag("s3")
 class CopiesInABucketIT {

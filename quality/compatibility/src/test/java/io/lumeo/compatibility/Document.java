@@ -12,15 +12,15 @@ import java.util.stream.IntStream;
 /// A page of documentation as a script: what stands in its `sh` blocks, in order, and in the
 /// `console` block after one, what it prints. In the latter `…` stands for anything, and a line of
 /// only `…` for any lines.
-record Document(Path file, List<Step> steps) {
+public record Document(Path file, List<Step> steps) {
 
   /// One `sh` block.
   ///
   /// @param line where it begins in the page
   /// @param expected what it prints, empty for anything
-  record Step(int line, String commands, List<String> expected) {
+  public record Step(int line, String commands, List<String> expected) {
 
-    boolean prints(String output) {
+    public boolean prints(String output) {
       return expected.isEmpty() || pattern().matcher(output).matches();
     }
 
@@ -50,7 +50,7 @@ record Document(Path file, List<Step> steps) {
   }
 
   /// Reads a page.
-  static Document read(Path file) throws IOException {
+  public static Document read(Path file) throws IOException {
     var steps = new ArrayList<Step>();
     var block = new ArrayList<String>();
     var language = "";
@@ -79,7 +79,7 @@ record Document(Path file, List<Step> steps) {
   }
 
   /// Only the steps under this heading of the second level, or only the others.
-  Document section(String heading, boolean inside) throws IOException {
+  public Document section(String heading, boolean inside) throws IOException {
     var lines = Files.readAllLines(file);
     int begin = lines.indexOf("## " + heading);
     int end =
@@ -95,7 +95,7 @@ record Document(Path file, List<Step> steps) {
   }
 
   /// The page as one script for bash, each step announced by a line `@@ ` and its number.
-  String script() {
+  public String script() {
     var script = new StringBuilder();
     for (int i = 0; i < steps.size(); i++) {
       script.append("printf '\\n@@ %d\\n'%n".formatted(i));

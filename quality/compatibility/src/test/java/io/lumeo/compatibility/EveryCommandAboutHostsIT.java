@@ -3,7 +3,7 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.FileDevice;
-import io.lumeo.testing.KernelRig;
+import io.lumeo.testing.rig.KernelRig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

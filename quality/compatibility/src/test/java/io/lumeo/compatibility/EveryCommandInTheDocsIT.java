@@ -2,6 +2,9 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.compatibility.ceph.CephInTheManualIT;
+import io.lumeo.compatibility.cluster.ClusterCarePagesIT;
+import io.lumeo.compatibility.cluster.ClusterSetUpPagesIT;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,23 +26,25 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("service")
 @Tag("configuration")
 @Tag("audit")
-class EveryCommandInTheDocsIT {
+public class EveryCommandInTheDocsIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 
   /// Those that need a host with an LVM of its own: [EveryCommandAboutHostsIT] runs them.
   private static final Set<String> ABOUT_HOSTS = Set.of("lvm.md", "agent.md");
 
-  /// It restarts nine processes in a row: [ClusterUpgradeIT] runs it at night.
-  static final String UPGRADE = "cluster-upgrade.md";
+  /// It restarts nine processes in a row: [io.lumeo.compatibility.cluster.ClusterUpgradeIT] runs it
+  /// at night.
+  public static final String UPGRADE = "cluster-upgrade.md";
 
-  /// A further cluster and twenty commands: [ClusterFilesIT] runs it at night.
-  static final String FILES = "cluster-files.md";
+  /// A further cluster and twenty commands: [io.lumeo.compatibility.cluster.ClusterFilesIT] runs it
+  /// at night.
+  public static final String FILES = "cluster-files.md";
 
-  /// One more cluster: [ClusterErasureIT] runs it at night.
-  static final String ERASURE = "cluster-erasure.md";
+  /// One more cluster: [io.lumeo.compatibility.cluster.ClusterErasureIT] runs it at night.
+  public static final String ERASURE = "cluster-erasure.md";
 
-  /// It starts a cluster twice: [ClusterBackupIT] runs it at night.
-  static final String BACKUP = "cluster-backup.md";
+  /// It starts a cluster twice: [io.lumeo.compatibility.cluster.ClusterBackupIT] runs it at night.
+  public static final String BACKUP = "cluster-backup.md";
 
   @TempDir Path scratch = Path.of("");
 

@@ -63,7 +63,8 @@ class EveryCommandIsDocumentedIT {
   @Test
   void everyCommandInAMessageExists() throws IOException {
     var commands = commands();
-    for (var parent : List.of("engine", "manage", "cluster", "access", "server")) {
+    for (var parent :
+        List.of("base", "engine", "net", "storage", "cluster", "drivers", "operations", "app")) {
       for (var source : texts(ROOT.resolve(parent), "(.*/)?src/main/.*\\.java")) {
         checkCalls(commands, ADVICE.matcher(source));
       }

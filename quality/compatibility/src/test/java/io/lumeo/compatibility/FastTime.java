@@ -1,17 +1,17 @@
 package io.lumeo.compatibility;
 
-import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.process.TimeSource;
 import java.time.Duration;
 import java.time.Instant;
 
 /// A clock that begins with the machine's and runs so many times as fast: what takes an agent
 /// minutes of patience takes a test seconds. What it waits for on a host takes so much longer.
-final class FastTime implements TimeSource {
+public final class FastTime implements TimeSource {
   private final int speed;
   private final Instant start = Instant.now();
   private final long startNanos = System.nanoTime();
 
-  FastTime(int speed) {
+  public FastTime(int speed) {
     this.speed = speed;
   }
 

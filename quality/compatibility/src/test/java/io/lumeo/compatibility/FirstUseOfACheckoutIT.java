@@ -2,9 +2,9 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
+import io.lumeo.testing.rig.Launcher;
 import java.io.IOException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -41,7 +41,8 @@ class FirstUseOfACheckoutIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
   private static final Path BUILT = ROOT.resolve("app/server/target/lumeo");
   private static final List<String> FOLDERS =
-      List.of("engine", "manage", "cluster", "access", "server", "quality");
+      List.of(
+          "base", "engine", "net", "storage", "cluster", "drivers", "operations", "app", "quality");
 
   private static final Pattern ARTIFACT =
       Pattern.compile("</parent>\\s*<artifactId>([a-z0-9-]+)</artifactId>");
@@ -178,7 +179,7 @@ class FirstUseOfACheckoutIT {
   @Test
   void itIsBuiltAgainWhenASourceOfWhatItRunsHasChanged() throws IOException {
     buildWithoutTraining();
-    touch(checkout.resolve("server"), "src/main");
+    touch(checkout.resolve("app/server"), "src/main");
     assertThat(counting().run("--version").expectSuccess().stdout()).startsWith("lumeo ");
     assertThat(calls).hasContent("-B -T 1C -Dproduct -pl app/server -am package");
     counting().run("--version").expectSuccess();
@@ -199,7 +200,7 @@ class FirstUseOfACheckoutIT {
   @Test
   void everyFolderOfModulesButTheTestsIsLookedAt() throws IOException {
     buildWithoutTraining();
-    touch(checkout.resolve("server"), "src/main");
+    touch(checkout.resolve("app/server"), "src/main");
     counting().run("--version").expectSuccess();
     int builds = 1;
     for (var folder : FOLDERS.subList(0, FOLDERS.size() - 1)) {
@@ -214,7 +215,7 @@ class FirstUseOfACheckoutIT {
     builds++;
     assertThat(builds()).as("builds after a change of the console").isEqualTo(builds);
     touch(checkout.resolve("quality"), "src/main");
-    touch(checkout.resolve("server"), "src/test");
+    touch(checkout.resolve("app/server"), "src/test");
     counting().run("--version").expectSuccess();
     assertThat(builds()).as("builds after a change of tests").isEqualTo(builds);
   }

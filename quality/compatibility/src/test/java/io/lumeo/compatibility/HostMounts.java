@@ -1,7 +1,7 @@
 package io.lumeo.compatibility;
 
-import io.lumeo.testing.Mounts;
 import io.lumeo.testing.Tool;
+import io.lumeo.testing.rig.Mounts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,16 +10,16 @@ import java.util.Deque;
 
 /// NBD exports as block devices of this machine, by nbdfuse and a loop device, and file systems
 /// mounted from them. Closing undoes everything, last first. Needs root and `/dev/fuse`.
-final class HostMounts implements AutoCloseable {
+public final class HostMounts implements AutoCloseable {
   private final Path folder;
   private final Deque<Runnable> undo = new ArrayDeque<>();
 
-  HostMounts(Path folder) {
+  public HostMounts(Path folder) {
     this.folder = folder;
   }
 
   /// Makes the export a block device and answers its name, such as `/dev/loop3`.
-  String attach(String uri) throws IOException {
+  public String attach(String uri) throws IOException {
     var point = Files.createTempDirectory(folder, "nbdfuse");
     var pidFile = Path.of(point + ".pid");
     var server =
@@ -43,7 +43,7 @@ final class HostMounts implements AutoCloseable {
   }
 
   /// Mounts the file system on the device and answers where.
-  Path mount(String device, String options) throws IOException {
+  public Path mount(String device, String options) throws IOException {
     var point = Files.createTempDirectory(folder, "mount");
     Tool.named("mount").run("-o", options, device, point).expectSuccess();
     undo.push(() -> Mounts.unmount(point));
@@ -51,7 +51,7 @@ final class HostMounts implements AutoCloseable {
   }
 
   /// Undoes the latest that is not yet undone: unmounts, or detaches.
-  void undoLast() {
+  public void undoLast() {
     undo.pop().run();
   }
 

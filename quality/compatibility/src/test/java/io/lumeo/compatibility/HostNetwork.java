@@ -2,11 +2,11 @@ package io.lumeo.compatibility;
 
 /// A lock on this host's network interfaces, for tests that run beside each other. When an address
 /// comes or goes, Chromium drops its requests with `ERR_NETWORK_CHANGED`, also those to loopback.
-final class HostNetwork {
+public final class HostNetwork {
   private HostNetwork() {}
 
   /// Runs what changes the interfaces, or needs them unchanged, once no other test does.
-  static synchronized void exclusively(Runnable work) {
+  public static synchronized void exclusively(Runnable work) {
     work.run();
   }
 }

@@ -3,7 +3,7 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Monitoring;
-import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.operations.AllCommands;
@@ -11,8 +11,8 @@ import io.lumeo.commands.Commands;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.Connections;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.testing.KernelRig;
 import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.rig.KernelRig;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.Reader;
@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
 /// run in it. The page's disks `/dev/sdb`, `/dev/sdc` are the guest's, and its keys are in the
 /// guest's memory, as `/etc` is that of this machine. Of a shell's language it knows `! `, and
 /// `NAME=$(…)` with `$NAME` after it.
-final class HostShell {
+public final class HostShell {
   private static final Pattern ASSIGNMENT = Pattern.compile("([a-z]+)=\\$\\((.*)\\)");
 
   private final KernelRig rig;
@@ -39,7 +39,7 @@ final class HostShell {
   private Commands commands;
 
   /// A shell in which no agent is started.
-  HostShell(KernelRig rig, Path folder) {
+  public HostShell(KernelRig rig, Path folder) {
     this(
         rig,
         folder,
@@ -51,7 +51,7 @@ final class HostShell {
 
   /// @param time by which `lumeo` goes
   /// @param monitoring watches for the agent
-  HostShell(KernelRig rig, Path folder, TimeSource time, Monitoring.Factory monitoring) {
+  public HostShell(KernelRig rig, Path folder, TimeSource time, Monitoring.Factory monitoring) {
     this.rig = rig;
     this.commands = rig.commands();
     this.folder = folder;
@@ -60,7 +60,7 @@ final class HostShell {
   }
 
   /// Has `lumeo` reach the guest in another way.
-  HostShell through(Commands other) {
+  public HostShell through(Commands other) {
     commands = other;
     return this;
   }
@@ -70,7 +70,7 @@ final class HostShell {
   ///
   /// @param place for messages
   /// @return what they print
-  String run(String lines, String place) {
+  public String run(String lines, String place) {
     var output = new StringBuilder();
     for (var line : lines.lines().filter(text -> !text.isBlank()).toList()) {
       boolean fails = line.startsWith("! ");
@@ -129,7 +129,7 @@ final class HostShell {
   ///
   /// @param output is given what it prints
   /// @return its exit code
-  int lumeo(String line, StringBuilder output) {
+  public int lumeo(String line, StringBuilder output) {
     var words = Lumeo.words(line.split(" +", -1));
     var out = new StringWriter();
     var writer = new PrintWriter(out);
@@ -143,7 +143,7 @@ final class HostShell {
     return exitCode;
   }
 
-  ProcessEnvironment surroundings() {
+  public ProcessEnvironment surroundings() {
     return new ProcessEnvironment(
         _ -> Optional.empty(),
         folder.resolve("lumeo.yaml"),

@@ -7,13 +7,14 @@ import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.InspectionRequest;
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.Records;
+import io.lumeo.common.Progress;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
+import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.plan.Change;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -30,11 +31,11 @@ import java.util.Map;
 /// A process of its own that changes a guest's storage, and gets SIGKILL in the middle of that. Its
 /// commands are run in the guest by the process that started it, so one that has begun goes on as
 /// it would on another host.
-final class KilledProcess {
+public final class KilledProcess {
   private KilledProcess() {}
 
   /// When it is killed: at the command whose words begin so.
-  enum Moment {
+  public enum Moment {
     /// Before the guest hears of it.
     BEFORE,
     /// When the guest has done it and nobody has heard that.
@@ -42,13 +43,13 @@ final class KilledProcess {
   }
 
   /// Begins to apply a change, and is dead when this returns.
-  static void apply(LvmGuest guest, Change change, Moment moment, String command)
+  public static void apply(LvmGuest guest, Change change, Moment moment, String command)
       throws IOException, CommandFailure, InterruptedException {
     run(guest, moment, command, Json.text(change));
   }
 
   /// Begins to check the file system of a snapshot, and is dead when this returns.
-  static void inspect(LvmGuest guest, String snapshot, Moment moment, String command)
+  public static void inspect(LvmGuest guest, String snapshot, Moment moment, String command)
       throws IOException, CommandFailure, InterruptedException {
     run(guest, moment, command, "inspect", snapshot);
   }

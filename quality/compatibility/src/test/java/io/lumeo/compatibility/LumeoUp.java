@@ -1,8 +1,8 @@
 package io.lumeo.compatibility;
 
 import io.lumeo.server.WholeCommand;
-import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Tool;
+import io.lumeo.testing.rig.Launcher;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,7 +11,7 @@ import java.util.List;
 /// A real `lumeo up` in a directory of its own, and the commands that people give beside it: those
 /// in the test's own process, since to start one costs more than most of them do. Closing unmounts
 /// what is still mounted and stops the server.
-final class LumeoUp implements AutoCloseable {
+public final class LumeoUp implements AutoCloseable {
   private final Path directory;
   private final Tool.Background server;
   private final List<String> mounted = new ArrayList<>();
@@ -22,7 +22,7 @@ final class LumeoUp implements AutoCloseable {
   }
 
   /// Starts it and returns when it serves. NBD is on the Unix socket only.
-  static LumeoUp in(Path directory) {
+  public static LumeoUp in(Path directory) {
     return in(directory, brief());
   }
 
@@ -39,49 +39,49 @@ final class LumeoUp implements AutoCloseable {
   }
 
   /// `lumeo` for a server that is soon over, so that what the second compiler makes would not pay.
-  static Tool brief() {
+  public static Tool brief() {
     return Tool.of(command()).with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED);
   }
 
   /// How `lumeo` is run, as words: what is built here, which starts fast.
-  static List<String> command() {
+  public static List<String> command() {
     return List.of(Launcher.path());
   }
 
   /// Runs a command, such as `volume create v 1G`, on the directory.
-  Tool.Result run(Object... words) {
+  public Tool.Result run(Object... words) {
     var all = new ArrayList<Object>(List.of(words));
     all.addAll(List.of("--dir", directory));
     return WholeCommand.run(all.toArray());
   }
 
   /// Mounts a volume or snapshot, to be unmounted in the end.
-  void mount(String name, Path mountPoint, Object... options) {
+  public void mount(String name, Path mountPoint, Object... options) {
     var words = new ArrayList<Object>(List.of("volume", "mount", name, mountPoint));
     words.addAll(List.of(options));
     mounted.add(name);
     run(words.toArray()).expectSuccess();
   }
 
-  void umount(String name) {
+  public void umount(String name) {
     run("volume", "umount", name).expectSuccess();
     mounted.remove(name);
   }
 
   /// Ends the server without a word.
-  void kill() {
+  public void kill() {
     server.kill();
   }
 
   /// Unmounts what is still mounted.
-  void umountAll() {
+  public void umountAll() {
     for (var name : List.copyOf(mounted).reversed()) {
       umount(name);
     }
   }
 
   /// Waits until the server's log says this.
-  void awaitLogged(String text) {
+  public void awaitLogged(String text) {
     server.await(() -> server.output().contains(text));
   }
 

@@ -4,13 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.cluster.node.InProcessCluster;
-import io.lumeo.nbd.NbdClient;
+import io.lumeo.compatibility.lvm.LvmGuest;
+import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.server.WholeCommand;
-import io.lumeo.testing.CephRig;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Tool;
-import io.lumeo.thin.PoolFiles;
-import io.lumeo.thin.Volumes;
+import io.lumeo.testing.rig.CephRig;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.UnixDomainSocketAddress;

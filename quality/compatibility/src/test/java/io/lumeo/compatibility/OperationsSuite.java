@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.common.Progress;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.GrowthDecision.Grow;
 import io.lumeo.policies.GrowthFacts;
@@ -16,23 +17,22 @@ import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Capability;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Change.WithFileSystem;
-import io.lumeo.storage.Inspection.Finding;
-import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Outcome.Result;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Moved;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.Inspection.Finding;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Change.WithFileSystem;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.Plan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -61,14 +61,14 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// All of it happens while a writer goes on writing to one volume, which must not lose a byte.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-abstract class OperationsSuite {
+public abstract class OperationsSuite {
   private static final long MIB = 1 << 20;
   private static final Instant SCHEDULED = Instant.parse("2026-03-29T01:00:00Z");
 
   /// A machine with one pool and three volumes in it, named `busy`, `quiet` and `foreign`. Somebody
   /// writes to `busy` all the time; `quiet` is used by the suite, through the place; that `foreign`
   /// was made by a person.
-  interface Place extends AutoCloseable {
+  public interface Place extends AutoCloseable {
     StorageSystem system();
 
     /// The name of the pool that the volumes draw from.
@@ -107,7 +107,7 @@ abstract class OperationsSuite {
   private Place place;
   private @Nullable Inventory seen;
 
-  abstract Place open(Path folder) throws Exception;
+  public abstract Place open(Path folder) throws Exception;
 
   @BeforeAll
   void begin(@TempDir Path own) throws Exception {
@@ -125,7 +125,7 @@ abstract class OperationsSuite {
 
   // --- words
 
-  final Place place() {
+  public final Place place() {
     return place;
   }
 
@@ -458,7 +458,7 @@ abstract class OperationsSuite {
   /// For systems whose plans run in the caller; those of a served pool run in its server.
   ///
   /// @param dying the same system, whose process [dies][Died] between two steps
-  final void expectACutPlanIsFoundAndFinished(StorageSystem dying) throws StorageFailure {
+  public final void expectACutPlanIsFoundAndFinished(StorageSystem dying) throws StorageFailure {
     snapshot("quiet", "cut", tags());
     var uuid = uuid("cut");
 
@@ -488,7 +488,7 @@ abstract class OperationsSuite {
   }
 
   /// As if the process had been killed.
-  static final class Died extends Error {
+  public static final class Died extends Error {
     private static final long serialVersionUID = 1;
   }
 }

@@ -2,11 +2,11 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.OwnMounts;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
+import io.lumeo.testing.rig.Launcher;
+import io.lumeo.testing.rig.OwnMounts;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor.Requires.Modifier;
 import java.lang.module.ModuleFinder;

@@ -3,9 +3,9 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
-import io.lumeo.testing.Launcher;
-import io.lumeo.testing.OwnMounts;
 import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.rig.Launcher;
+import io.lumeo.testing.rig.OwnMounts;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,7 +20,7 @@ import java.util.List;
 ///
 /// Each page has a network, a mount table and process numbers of its own, so that it meets neither
 /// another page's server nor the machine's, and leaves nothing behind.
-record PageRunner(Path scratch) {
+public record PageRunner(Path scratch) {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 
   /// Before the page: its own /mnt, the loopback network, and a way to wait for a server. After it,
@@ -52,14 +52,15 @@ record PageRunner(Path scratch) {
       trap tidy EXIT
       """;
 
-  void run(Document document) throws IOException, InterruptedException {
+  public void run(Document document) throws IOException, InterruptedException {
     run(document, "", List.of("--net"));
   }
 
   /// The same in the network of this process, for a page about servers that the test has started.
   ///
   /// @param setUp commands to run before the page
-  void runBesideServers(Document document, String setUp) throws IOException, InterruptedException {
+  public void runBesideServers(Document document, String setUp)
+      throws IOException, InterruptedException {
     run(document, setUp + "\n", List.of());
   }
 

@@ -13,11 +13,11 @@ import java.nio.file.Path;
 
 /// Passes the connections of one Unix socket on to another, so that a test can act at a certain
 /// point of a client's work, however fast or slow the machine is.
-final class Relay implements Closeable {
+public final class Relay implements Closeable {
   private static final int PIECE_BYTES = 256 << 10;
 
   /// Stands between the two ends. Called by a thread for each direction of each connection.
-  interface Gate {
+  public interface Gate {
     /// The bytes go on when it calls `pass`.
     void at(int bytes, Runnable pass);
   }
@@ -27,7 +27,7 @@ final class Relay implements Closeable {
   private final Gate gate;
   private final ServerSocketChannel listener;
 
-  Relay(Path socket, Path target, Gate gate) throws IOException {
+  public Relay(Path socket, Path target, Gate gate) throws IOException {
     this.socket = socket;
     this.target = target;
     this.gate = gate;
@@ -36,7 +36,7 @@ final class Relay implements Closeable {
     Thread.ofPlatform().daemon().start(this::accept);
   }
 
-  Path socket() {
+  public Path socket() {
     return socket;
   }
 

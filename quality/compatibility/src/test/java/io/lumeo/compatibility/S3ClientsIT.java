@@ -6,10 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.Precondition;
-import io.lumeo.cluster.protocol.S3Properties;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.Precondition;
+import io.lumeo.cluster.protocol.files.S3Properties;
+import io.lumeo.compatibility.cluster.S3Cluster;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;

@@ -2,6 +2,7 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.compatibility.cluster.S3Cluster;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;

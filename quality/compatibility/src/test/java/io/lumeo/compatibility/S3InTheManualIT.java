@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Nightly
 @Tag("docs")
 @Tag("s3")
-@Tag("buckets")
+@Tag("copies")
 class S3InTheManualIT {
   static final String PAGE = "cluster-s3.md";
   static final String PAGE_OF_COPIES = "buckets.md";

@@ -170,7 +170,7 @@ class ScriptsIT {
     assertThat(outcome.stderr())
         .isEqualTo("lumeo: needs Maven to build itself on first use; install the package maven\n");
     assertThat(outcome.stdout()).isEmpty();
-    assertThat(checkout.resolve("server").toFile().list())
+    assertThat(checkout.resolve("app/server").toFile().list())
         .containsExactlyInAnyOrder("src", "build-if-needed");
     assertThat(sources).isEmptyDirectory();
   }

@@ -1,13 +1,13 @@
 package io.lumeo.compatibility;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.nbd.NbdClient;
+import io.lumeo.nbd.client.NbdClient;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 
 /// Volumes behind an NBD server, for the suites that a pool and a cluster must both pass.
-interface ServedVolumes extends AutoCloseable {
+public interface ServedVolumes extends AutoCloseable {
   void createVolume(String name, long sizeBytes) throws IOException;
 
   void createSnapshot(String name, String origin) throws IOException;

@@ -11,14 +11,14 @@ import java.util.Optional;
 
 /// This machine as another host behind a real sshd, in a mount namespace of its own. It lets in a
 /// user without rights, whom the real `sudo` allows `env` and nothing else.
-final class SshHost implements AutoCloseable {
+public final class SshHost implements AutoCloseable {
   private final Path folder;
 
   /// Nothing runs before somebody connects.
   ///
   /// @param folder made here
   /// @param setUp a script for root there, before sshd starts
-  SshHost(Path folder, String setUp) throws IOException {
+  public SshHost(Path folder, String setUp) throws IOException {
     this.folder = Files.createDirectories(folder);
     for (var key : List.of("key", "host_key")) {
       Tool.named("ssh-keygen")
@@ -71,17 +71,17 @@ final class SshHost implements AutoCloseable {
   }
 
   /// Unlike that of any other, since `ssh` shares connections by it.
-  String name() {
+  public String name() {
     return "far%08x".formatted(folder.hashCode());
   }
 
   /// The program with an `ssh` that knows this host.
-  Tool knownTo(Tool program) {
+  public Tool knownTo(Tool program) {
     return program.with("PATH", folder + ":" + System.getenv("PATH"));
   }
 
   /// Every command that ran as root, with all its arguments.
-  String sudoLog() throws IOException {
+  public String sudoLog() throws IOException {
     return Files.readString(folder.resolve("sudo.log"));
   }
 

@@ -18,13 +18,13 @@ import tools.jackson.databind.json.JsonMapper;
 
 /// `qemu-storage-daemon`, which runs the block jobs of a virtual machine without one, driven by
 /// QMP. Arguments are the members of a JSON object; QMP takes single quotes.
-final class StorageDaemon implements AutoCloseable {
+public final class StorageDaemon implements AutoCloseable {
   private final Tool.Background process;
   private final SocketChannel monitor;
   private final BufferedReader messages;
   private final Queue<JsonNode> events = new ArrayDeque<>();
 
-  StorageDaemon(Path folder) throws IOException {
+  public StorageDaemon(Path folder) throws IOException {
     var socket = folder.resolve("qmp.sock");
     var ready = folder.resolve("qmp.pid"); // written once it listens
     process =
@@ -41,16 +41,16 @@ final class StorageDaemon implements AutoCloseable {
   }
 
   /// Opens an image as the node of that name.
-  void open(String node, String options) throws IOException {
+  public void open(String node, String options) throws IOException {
     execute("blockdev-add", "'node-name': '%s', %s".formatted(node, options));
   }
 
-  void release(String node) throws IOException {
+  public void release(String node) throws IOException {
     execute("blockdev-del", "'node-name': '%s'".formatted(node));
   }
 
   /// Runs a block job to its end, and fails the test unless it succeeds.
-  void runJob(String command, String arguments) throws IOException {
+  public void runJob(String command, String arguments) throws IOException {
     execute(command, "'job-id': 'job', " + arguments);
     while (true) {
       var event = events.isEmpty() ? receive() : events.remove();

@@ -14,11 +14,11 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /// Somebody who is told of alerts by a webhook, and remembers all that was ever told.
-final class ToldAlerts implements AutoCloseable {
+public final class ToldAlerts implements AutoCloseable {
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
 
   /// Much longer than an agent takes on a guest whose one processor is shared.
-  static final Duration PATIENCE = Timeouts.LONG_JOB;
+  public static final Duration PATIENCE = Timeouts.LONG_JOB;
 
   private final HttpServer server;
   private final List<Told> told = new ArrayList<>();
@@ -26,7 +26,7 @@ final class ToldAlerts implements AutoCloseable {
   /// One of them.
   ///
   /// @param about the values of its labels
-  record Told(String rule, String title, String meaning, List<String> next, String about) {
+  public record Told(String rule, String title, String meaning, List<String> next, String about) {
     static Told of(JsonNode alert) {
       return new Told(
           alert.required("rule").stringValue(),
@@ -43,7 +43,7 @@ final class ToldAlerts implements AutoCloseable {
     this.server = server;
   }
 
-  static ToldAlerts open() throws IOException {
+  public static ToldAlerts open() throws IOException {
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     var alerts = new ToldAlerts(server);
     server.createContext(
@@ -57,7 +57,7 @@ final class ToldAlerts implements AutoCloseable {
     return alerts;
   }
 
-  String address() {
+  public String address() {
     return "http://127.0.0.1:%d/".formatted(server.getAddress().getPort());
   }
 
@@ -71,7 +71,7 @@ final class ToldAlerts implements AutoCloseable {
   }
 
   /// Waits until an alert of a matching rule was told whose title or labels say this.
-  synchronized Told await(String rule, String words) throws InterruptedException {
+  public synchronized Told await(String rule, String words) throws InterruptedException {
     var end = System.nanoTime() + PATIENCE.toNanos();
     while (true) {
       for (var alert : told) {

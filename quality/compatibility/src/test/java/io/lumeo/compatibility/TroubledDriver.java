@@ -1,18 +1,18 @@
 package io.lumeo.compatibility;
 
+import io.lumeo.common.Progress;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Capability;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.ForwardingSystem;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Plan;
-import io.lumeo.storage.PoolRemedies;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.SnapshotNames;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.health.PoolRemedies;
+import io.lumeo.storage.naming.SnapshotNames;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.MemorySystem;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -16,18 +16,18 @@ import java.util.function.Predicate;
 
 /// A program that others wrote and that answers over HTTP on this machine, for as long as a test
 /// lasts.
-record WebProgram(Tool.Background program, URI address, HttpClient client)
+public record WebProgram(Tool.Background program, URI address, HttpClient client)
     implements AutoCloseable {
 
   /// A port that is free now.
-  static int freePort() throws IOException {
+  public static int freePort() throws IOException {
     try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       return socket.getLocalPort();
     }
   }
 
   /// Waits until what was started answers that it is ready.
-  static WebProgram ready(Tool.Background program, int port) {
+  public static WebProgram ready(Tool.Background program, int port) {
     var started =
         new WebProgram(
             program,
@@ -46,7 +46,7 @@ record WebProgram(Tool.Background program, URI address, HttpClient client)
   }
 
   /// Asks again until the answer is the one that is waited for, and returns it.
-  String await(String path, Predicate<String> wanted) {
+  public String await(String path, Predicate<String> wanted) {
     var last = new String[1];
     program.await(() -> {
       try {
@@ -70,7 +70,7 @@ record WebProgram(Tool.Background program, URI address, HttpClient client)
     }
   }
 
-  static String encoded(String query) {
+  public static String encoded(String query) {
     return URLEncoder.encode(query, StandardCharsets.UTF_8);
   }
 

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
-import io.lumeo.cluster.protocol.Vitals;
+import io.lumeo.cluster.protocol.status.Vitals;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
 import java.lang.foreign.MemorySegment;

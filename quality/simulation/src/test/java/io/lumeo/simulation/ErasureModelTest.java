@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.MemoryExtentStore;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.Redundancy;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.time.Duration;

@@ -11,7 +11,7 @@ import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Slot;
-import io.lumeo.cluster.protocol.TierSpace;
+import io.lumeo.cluster.protocol.status.TierSpace;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

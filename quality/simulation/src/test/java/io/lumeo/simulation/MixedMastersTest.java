@@ -4,11 +4,11 @@ import static io.lumeo.simulation.Scenario.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.ProtocolVersion;
-import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.cluster.protocol.files.Redundancy;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Random;

@@ -4,8 +4,8 @@ import static io.lumeo.cluster.protocol.ProtocolVersion.CURRENT;
 
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.CommandCodec;
-import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.ProtocolVersion;
+import io.lumeo.cluster.protocol.files.FileChange;
 
 /// A protocol version that only tests declare, so that there is one to upgrade to. It pretends to
 /// introduce files and the datanodes' statistics.

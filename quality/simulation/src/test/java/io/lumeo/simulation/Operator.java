@@ -7,7 +7,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.VolumeChange;
-import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

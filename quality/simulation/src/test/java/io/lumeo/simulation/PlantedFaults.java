@@ -46,7 +46,7 @@ final class PlantedFaults {
               "epoch",
               "a lease is resumed after another gateway has had the volume",
               new Edit(
-                  "metadata/Leases",
+                  "metadata/rules/Leases",
                   "if (command.resumes() == 0) {",
                   "if (row.resumableEpoch == 0) {")),
           fault(
@@ -57,14 +57,14 @@ final class PlantedFaults {
               "leased reads",
               "a deposed leader renews leases",
               new Edit(
-                  "master/Leases",
+                  "master/lease/Leases",
                   "leases.forEach(this::extend); return term.confirm()",
                   "return Futures.done()")),
           fault(
               "leased reads",
               "a new leader does not wait out the leases of the old one",
               new Edit(
-                  "master/Leases",
+                  "master/lease/Leases",
                   "seen.renewedNanos = term.nanos();",
                   "seen.renewedNanos = term.nanos() - expiry.toNanos();")),
           fault(
@@ -78,18 +78,18 @@ final class PlantedFaults {
               "linearizable reads",
               "a follower of another leader counts as a voice",
               new Edit(
-                  "master/Confirmations",
+                  "master/leader/Confirmations",
                   "one.code() == other.code() &&",
                   "one.code() == other.code() ||")),
           fault(
               "linearizable reads",
               "a read joins a round that began before it",
               new Edit(
-                  "master/Confirmations",
+                  "master/leader/Confirmations",
                   "waiting = new ArrayList<>(); asking = true;",
                   "asking = true;"),
               new Edit(
-                  "master/Confirmations",
+                  "master/leader/Confirmations",
                   "asking = false;",
                   "waiting = new ArrayList<>(); asking = false;")),
           fault(
@@ -104,7 +104,7 @@ final class PlantedFaults {
               "who is current",
               "a struck replica stays current",
               new Edit(
-                  "metadata/Generations",
+                  "metadata/rules/Generations",
                   "current.contains(node.id())",
                   "current.contains(node.id()) || extent.isCurrentOn(node)")),
           fault(
@@ -147,13 +147,13 @@ final class PlantedFaults {
               "coming back",
               "a copy becomes current although its extent was written meanwhile",
               new Edit(
-                  "master/ReplicaCopy",
+                  "master/repair/ReplicaCopy",
                   "now.version() == extent.version() ? commit(extent)",
                   "Drains.isQuiet(now) ? commit(now)")),
           fault(
               "after a crash",
               "replicas are not compared after a takeover",
-              new Edit("master/Recovery", "nodes.size() > 1 &&", "false &&")),
+              new Edit("master/lease/Recovery", "nodes.size() > 1 &&", "false &&")),
           fault(
               "after a crash",
               "an extent is closed without a flush",
@@ -165,7 +165,7 @@ final class PlantedFaults {
               "copy-on-write",
               "a volume writes in place after a snapshot",
               new Edit(
-                  "metadata/Generations",
+                  "metadata/rules/Generations",
                   "if (row.cow.get(command.slot())) {",
                   "row.cow.clear(command.slot()); if (row.cow.get(command.slot())) {")),
           fault(
@@ -183,7 +183,7 @@ final class PlantedFaults {
               "snapshots",
               "a snapshot is taken while extents are open",
               new Edit(
-                  "metadata/VolumeChanges",
+                  "metadata/rules/VolumeChanges",
                   "scrutiny == Scrutiny.ALL && !row.active.isEmpty()",
                   "false")),
           fault(
@@ -222,7 +222,7 @@ final class PlantedFaults {
           fault(
               "checksums",
               "damage is never mended",
-              new Edit("master/Mending", "if (!damaged.isEmpty()) {", "if (false) {")),
+              new Edit("master/repair/Mending", "if (!damaged.isEmpty()) {", "if (false) {")),
           fault(
               "tiers",
               "a pinned extent is never lifted into the performance tier",
@@ -249,31 +249,34 @@ final class PlantedFaults {
               "restore",
               "masters from a backup do not wait for a datanode",
               new Edit(
-                  "master/Restoration",
+                  "master/restore/Restoration",
                   "expected.addAll(backup.datanodes());",
                   "expected.retainAll(listings.keySet());")),
           fault(
               "restore",
               "what the backup does not know is garbage",
               new Edit(
-                  "metadata/BackupTables",
+                  "metadata/restore/BackupTables",
                   "extent != null && extent.nodes().contains(node)",
                   "false")),
           fault(
               "garbage of files",
               "a sparse segment is collected before it is compacted",
-              new Edit("master/FileCollector", "files().sparse(true)", "files().sparse(false)"),
               new Edit(
-                  "metadata/SegmentChanges", "if (!segment.spans.isEmpty()) {", "if (false) {")),
+                  "master/files/FileCollector", "files().sparse(true)", "files().sparse(false)"),
+              new Edit(
+                  "metadata/files/SegmentChanges",
+                  "if (!segment.spans.isEmpty()) {",
+                  "if (false) {")),
           fault(
               "garbage of files",
               "the replicas of a segment are collected before its fragments are made",
               new Edit(
-                  "master/Coder",
+                  "master/repair/Coder",
                   "if (fragments.stream().allMatch(Coder::isUp)) { run(it, prove(it, 0));",
                   "{ run(it, prove(it, it.stripe().rows()));"),
               new Edit(
-                  "metadata/Stripes",
+                  "metadata/stripes/Stripes",
                   "|| tables.ledger.stripes.upFragments(stripe) < row.slots.length",
                   "")),
           fault(
@@ -287,31 +290,31 @@ final class PlantedFaults {
                   "metadata/StripeQueries",
                   "&& Duration.between(segment.sealedAt, now).compareTo(coding.after()) >= 0",
                   ""),
-              new Edit("metadata/Stripes", "!row.volume.snapshot() ||", ""),
+              new Edit("metadata/stripes/Stripes", "!row.volume.snapshot() ||", ""),
               new Edit(
-                  "metadata/Stripes",
+                  "metadata/stripes/Stripes",
                   "var of = original.volume;",
                   "var of = original.volume; if (!of.snapshot()) { throw new ClusterException(Code.STALE, \"unsealed\"); }"),
               new Edit(
-                  "master/Coder",
+                  "master/repair/Coder",
                   "run(it, prove(it, 0));",
                   "run(it, prove(it, it.stripe().rows()));")),
           fault(
               "upgrade",
               "the leader logs a command that an old master cannot read",
               new Edit(
-                  "master/Proposals",
+                  "master/leader/Proposals",
                   "oldest.isBefore(settings.requiredVersion().apply(command))",
                   "false")),
           fault(
               "space",
               "garbage is never deleted",
-              new Edit("master/Audit", "if (garbage.isEmpty()) {", "if (true) {")),
+              new Edit("master/membership/Audit", "if (garbage.isEmpty()) {", "if (true) {")),
           fault(
               "space",
               "what thin extents hold is not counted as allocated",
               new Edit(
-                  "metadata/NodeSpace",
+                  "metadata/space/NodeSpace",
                   "Math.max(bookedBytes(), usedBytes)",
                   "thick * geometry.extentBytes()")));
 

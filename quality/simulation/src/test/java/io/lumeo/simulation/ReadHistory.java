@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.testing.SimulatedLoop;
 import java.time.Duration;
 import java.util.ArrayList;

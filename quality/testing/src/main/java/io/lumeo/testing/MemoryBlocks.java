@@ -1,7 +1,7 @@
 package io.lumeo.testing;
 
-import io.lumeo.storage.Delta;
-import io.lumeo.storage.Extent;
+import io.lumeo.storage.content.Delta;
+import io.lumeo.storage.content.Extent;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

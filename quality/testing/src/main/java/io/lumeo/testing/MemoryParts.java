@@ -2,10 +2,10 @@ package io.lumeo.testing;
 
 import static io.lumeo.testing.MemoryBlocks.BLOCK_BYTES;
 
-import io.lumeo.storage.Extent;
-import io.lumeo.storage.RunDigest;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.VolumeParts;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.RunDigest;
+import io.lumeo.storage.content.VolumeParts;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

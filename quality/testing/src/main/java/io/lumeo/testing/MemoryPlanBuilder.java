@@ -1,15 +1,15 @@
 package io.lumeo.testing;
 
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Plan;
-import io.lumeo.storage.PlanBuilder;
-import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Refused;
-import io.lumeo.storage.VolumeRef;
-import io.lumeo.storage.VolumeUpdate;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanBuilder;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.VolumeUpdate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;

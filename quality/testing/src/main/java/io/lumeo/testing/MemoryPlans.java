@@ -1,19 +1,19 @@
 package io.lumeo.testing;
 
 import io.lumeo.storage.Capability;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.PlanBuilder;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
-import io.lumeo.storage.TrashPlanner;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeOption;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.PlanBuilder;
+import io.lumeo.storage.plan.TrashPlanner;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,13 +2,13 @@ package io.lumeo.testing;
 
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.FileSystem;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Layout;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;

@@ -2,9 +2,9 @@ package io.lumeo.testing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
 import java.lang.foreign.MemorySegment;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;

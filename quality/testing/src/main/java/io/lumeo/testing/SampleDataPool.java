@@ -1,12 +1,12 @@
 package io.lumeo.testing;
 
-import io.lumeo.storage.Health;
+import io.lumeo.common.json.Records;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;

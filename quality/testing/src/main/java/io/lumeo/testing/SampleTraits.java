@@ -2,9 +2,9 @@ package io.lumeo.testing;
 
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.PoolRemedies;
 import io.lumeo.storage.PoolTraits;
-import io.lumeo.storage.SnapshotNames;
+import io.lumeo.storage.health.PoolRemedies;
+import io.lumeo.storage.naming.SnapshotNames;
 import java.util.Map;
 
 /// Pool traits like those of the real drivers, for tests of modules that know no driver.

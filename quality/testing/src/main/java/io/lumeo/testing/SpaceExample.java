@@ -3,10 +3,10 @@ package io.lumeo.testing;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Timings;
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -2,17 +2,17 @@ package io.lumeo.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Delta;
-import io.lumeo.storage.Inspection;
-import io.lumeo.storage.InspectionRequest;
-import io.lumeo.storage.InvalidJson;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Records;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.content.Delta;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.UnfinishedPlan;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

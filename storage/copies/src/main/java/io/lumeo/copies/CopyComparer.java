@@ -1,6 +1,6 @@
 package io.lumeo.copies;
 
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.lumeo.copies;
 
-import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Stream;

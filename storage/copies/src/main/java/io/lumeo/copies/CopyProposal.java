@@ -1,7 +1,7 @@
 package io.lumeo.copies;
 
-import io.lumeo.storage.Delta;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.Delta;
 import java.util.Optional;
 
 /// A preview of copying one snapshot.

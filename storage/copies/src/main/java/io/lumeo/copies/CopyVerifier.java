@@ -1,17 +1,17 @@
 package io.lumeo.copies;
 
-import static io.lumeo.storage.Extent.subtract;
-import static io.lumeo.storage.Extent.union;
+import static io.lumeo.storage.content.Extent.subtract;
+import static io.lumeo.storage.content.Extent.union;
 
-import io.lumeo.storage.Delta;
-import io.lumeo.storage.Extent;
-import io.lumeo.storage.OwnTags;
+import io.lumeo.common.Progress;
+import io.lumeo.common.Sha256;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.Sha256;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.Delta;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.naming.OwnTags;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;

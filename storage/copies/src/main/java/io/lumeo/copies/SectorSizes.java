@@ -1,9 +1,9 @@
 package io.lumeo.copies;
 
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.OwnTags;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;

@@ -1,13 +1,13 @@
 package io.lumeo.copies;
 
-import io.lumeo.storage.Extent;
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.content.Extent;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

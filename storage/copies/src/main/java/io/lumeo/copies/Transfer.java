@@ -1,13 +1,13 @@
 package io.lumeo.copies;
 
-import io.lumeo.storage.Delta;
-import io.lumeo.storage.Extent;
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.VolumeParts;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.content.Delta;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.VolumeParts;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

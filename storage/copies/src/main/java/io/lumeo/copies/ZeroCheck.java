@@ -1,10 +1,10 @@
 package io.lumeo.copies;
 
-import io.lumeo.storage.Extent;
-import io.lumeo.storage.RunDigest;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.VolumeParts;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.RunDigest;
+import io.lumeo.storage.content.VolumeParts;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;

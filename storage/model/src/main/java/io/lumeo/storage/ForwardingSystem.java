@@ -1,5 +1,17 @@
 package io.lumeo.storage;
 
+import io.lumeo.common.Progress;
+import io.lumeo.storage.content.Delta;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeParts;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.CheckResult;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
@@ -20,7 +32,7 @@ public abstract class ForwardingSystem implements StorageSystem {
 
   /// A call that is forwarded.
   @FunctionalInterface
-  protected interface Operation<T> {
+  public interface Operation<T> {
     T on(StorageSystem system) throws StorageFailure;
   }
 

@@ -1,5 +1,8 @@
 package io.lumeo.storage;
 
+import io.lumeo.common.json.Records;
+import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.SnapshotNames;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;

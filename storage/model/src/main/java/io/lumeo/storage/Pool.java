@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.storage.health.Health;
 import java.util.Set;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -79,7 +80,7 @@ public record Pool(
       int thresholdPercent, int stepPercent, boolean watched, @Nullable Long maximumBytes) {}
 
   /// The settings of a thin pool. One that its system does not have is null; see
-  /// [Change.SetPoolOptions] for their meaning.
+  /// [io.lumeo.storage.plan.Change.SetPoolOptions] for their meaning.
   ///
   /// @param discards `ignore`, `nopassdown` or `passdown`
   /// @param zeroNewBlocks whether a block is zeroed before a volume gets it

@@ -1,5 +1,7 @@
 package io.lumeo.storage;
 
+import io.lumeo.storage.health.PoolRemedies;
+import io.lumeo.storage.naming.SnapshotNames;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

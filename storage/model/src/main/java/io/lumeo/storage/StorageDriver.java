@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.storage.content.VolumeInspector;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;

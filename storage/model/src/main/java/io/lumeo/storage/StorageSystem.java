@@ -1,6 +1,19 @@
 package io.lumeo.storage;
 
+import io.lumeo.common.Progress;
+import io.lumeo.common.text.Units;
 import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.content.Delta;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeParts;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.CheckResult;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Comparator;

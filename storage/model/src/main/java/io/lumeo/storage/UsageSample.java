@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import io.lumeo.storage.health.Health;
 import org.jspecify.annotations.Nullable;
 
 /// Current usage of a pool or volume.

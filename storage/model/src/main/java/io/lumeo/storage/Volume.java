@@ -1,5 +1,10 @@
 package io.lumeo.storage;
 
+import io.lumeo.common.json.Records;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.naming.FlatNamespace;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeRef;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
@@ -44,8 +49,8 @@ public record Volume(
 
   /// The optional attributes of a volume; each is null when it has none.
   ///
-  /// @param address where a client reaches it: an NBD URI while it is served, an [RbdAddress], or a
-  ///   device path
+  /// @param address where a client reaches it: an NBD URI while it is served, an
+  ///   [io.lumeo.storage.naming.RbdAddress], or a device path
   /// @param quotaBytes the most it may take of its pool
   /// @param externalOrigin the file or device that is read where it has not been written
   /// @param exclusiveBytes what deleting it alone would free, where its system keeps count of that
@@ -201,7 +206,7 @@ public record Volume(
     return new VolumeRef(uuid, storedName(), isSnapshot(), origin, tags);
   }
 
-  /// See [IncompleteCopies].
+  /// See [io.lumeo.storage.plan.IncompleteCopies].
   public boolean isIncompleteCopy() {
     return OwnTags.isArriving(tags);
   }

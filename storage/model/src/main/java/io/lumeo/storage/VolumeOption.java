@@ -1,5 +1,7 @@
 package io.lumeo.storage;
 
+import io.lumeo.common.text.Words;
+import io.lumeo.storage.plan.Change;
 import java.util.List;
 import java.util.Map;
 

@@ -3,8 +3,16 @@ package io.lumeo.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.Inspection.Verdict;
+import io.lumeo.common.json.Records;
 import io.lumeo.storage.PoolTraits.Sharing;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.Inspection.Verdict;
+import io.lumeo.storage.health.AdvisorTest;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.DataLoss;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
@@ -14,7 +22,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-class InventoryTest {
+public class InventoryTest {
   private static final Pool GROUP = pool("g-1", "vg0", null);
   private static final Pool THIN_POOL = pool("p-1", "pool0", "g-1");
   private static final Volume VOLUME = volume("v-1", "web", Volume.Kind.THIN, null);
@@ -46,7 +54,7 @@ class InventoryTest {
     assertThat(INVENTORY.volume("web")).isEmpty();
   }
 
-  static NameResolver names(Volume... volumes) {
+  public static NameResolver names(Volume... volumes) {
     var pools = List.of(GROUP, THIN_POOL);
     return new NameResolver(
         new Inventory("here", Instant.EPOCH, pools, List.of(volumes), List.of(), List.of()), "db1");

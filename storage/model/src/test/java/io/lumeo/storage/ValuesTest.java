@@ -2,6 +2,14 @@ package io.lumeo.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.common.Progress;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,10 +2,10 @@ package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.HostOptions;
+import io.lumeo.common.text.Words;
 import io.lumeo.service.cluster.ChosenCluster;
-import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.naming.Address;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

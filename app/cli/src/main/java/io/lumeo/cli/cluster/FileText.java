@@ -4,13 +4,13 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.cluster.files.Flaw;
-import io.lumeo.cluster.protocol.FileTotals;
-import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.common.json.Records;
 import io.lumeo.service.cluster.FileDescriptions;
 import io.lumeo.service.cluster.FileListing.Row;
 import io.lumeo.service.cluster.FileService.Status;
 import io.lumeo.service.cluster.FileService.Verified;
-import io.lumeo.storage.Records;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 

@@ -4,7 +4,7 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cluster.files.FileRecovery;
 import io.lumeo.cluster.files.RecoveredFile;
-import io.lumeo.storage.Words;
+import io.lumeo.common.text.Words;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 

@@ -2,10 +2,10 @@ package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.cluster.protocol.RestoreReport;
-import io.lumeo.cluster.protocol.Segment;
+import io.lumeo.cluster.protocol.files.Segment;
+import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.common.text.Words;
 import io.lumeo.service.cluster.ClusterRecoveryService;
-import io.lumeo.storage.Words;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;

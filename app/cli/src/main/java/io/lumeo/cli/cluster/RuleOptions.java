@@ -2,8 +2,8 @@ package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.Size;
-import io.lumeo.cluster.protocol.FolderRule;
-import io.lumeo.cluster.protocol.RuleEdit;
+import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.cluster.protocol.files.RuleEdit;
 import io.lumeo.service.cluster.RuleRequest;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

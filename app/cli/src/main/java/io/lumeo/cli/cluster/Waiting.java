@@ -2,10 +2,10 @@ package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.Printer;
 import io.lumeo.cluster.driver.ClusterView;
-import io.lumeo.cluster.protocol.ClusterStatus;
-import io.lumeo.storage.RetryWindow;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.common.RetryWindow;
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Words;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;

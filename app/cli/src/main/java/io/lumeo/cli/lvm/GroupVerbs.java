@@ -2,8 +2,8 @@ package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.cli.DestroyOptions;
-import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.naming.Address;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;

@@ -6,8 +6,8 @@ import io.lumeo.service.ChangeReport;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.pool.VolumeGroupService;
 import io.lumeo.service.volume.VolumeService;
-import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.naming.Address;
 import java.io.IOException;
 import java.util.function.Function;
 

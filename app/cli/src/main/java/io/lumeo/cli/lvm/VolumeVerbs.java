@@ -2,8 +2,8 @@ package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.service.volume.VolumeRef;
-import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.naming.Address;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;

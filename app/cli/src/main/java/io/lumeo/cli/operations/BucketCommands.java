@@ -1,17 +1,17 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.buckets.StoredCopy;
-import io.lumeo.buckets.TrashedCopy;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Output;
 import io.lumeo.cli.Printer.Column;
+import io.lumeo.common.text.Words;
+import io.lumeo.copies.buckets.StoredCopy;
+import io.lumeo.copies.buckets.TrashedCopy;
 import io.lumeo.service.backup.BucketService;
 import io.lumeo.service.local.SystemSelector;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.watch.Scenario;
+import io.lumeo.agent.forecast.Scenario;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.service.monitoring.ForecastLine;
 import io.lumeo.service.monitoring.ForecastService;
-import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.naming.Address;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

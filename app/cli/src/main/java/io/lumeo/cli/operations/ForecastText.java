@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.watch.ForecastView;
-import io.lumeo.agent.watch.UsageForecast;
+import io.lumeo.agent.forecast.ForecastView;
+import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;

@@ -1,19 +1,19 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.runs.MigrationStatus;
-import io.lumeo.agent.runs.MovedVolume;
+import io.lumeo.agent.migration.MigrationStatus;
+import io.lumeo.agent.migration.MovedVolume;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.configuration.Hook;
+import io.lumeo.common.json.Records;
+import io.lumeo.common.text.Words;
+import io.lumeo.configuration.settings.Hook;
 import io.lumeo.service.backup.MigrationLocator;
 import io.lumeo.service.backup.MigrationService;
-import io.lumeo.storage.Address;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.naming.Address;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

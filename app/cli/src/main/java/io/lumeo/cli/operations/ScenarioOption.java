@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.watch.Scenario;
+import io.lumeo.agent.forecast.Scenario;
 import io.lumeo.cli.Size;
 import io.lumeo.policies.Bucket;
 import java.util.Arrays;

@@ -5,7 +5,7 @@ import io.lumeo.cli.RunLine;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.snapshot.SnapshotReport;
-import io.lumeo.storage.Address;
+import io.lumeo.storage.naming.Address;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
+import io.lumeo.common.text.Words;
 import io.lumeo.service.backup.BackupService;
 import io.lumeo.service.backup.CopyReport;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -2,8 +2,8 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.service.policy.MaintenanceService;
-import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.naming.Address;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -1,7 +1,7 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.cli.ConfigurationOptions;
-import io.lumeo.storage.Address;
+import io.lumeo.storage.naming.Address;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

@@ -3,7 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.service.local.PoolRef;
-import io.lumeo.thin.CheckReport;
+import io.lumeo.thin.repair.CheckReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;

@@ -3,7 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Size;
-import io.lumeo.storage.Words;
+import io.lumeo.common.text.Words;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -2,11 +2,11 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.SpaceExplanation;
 import io.lumeo.storage.SpaceExplanation.DiskLoss;
 import io.lumeo.storage.SpaceExplanation.Effect;
 import io.lumeo.storage.SpaceExplanation.Part;
-import io.lumeo.storage.Words;
 import java.util.List;
 import java.util.Optional;
 

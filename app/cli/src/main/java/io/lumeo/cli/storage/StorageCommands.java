@@ -2,8 +2,8 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Entry;
-import io.lumeo.storage.Address;
 import io.lumeo.storage.Usage;
+import io.lumeo.storage.naming.Address;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.cli.Size;
-import io.lumeo.storage.Change.StoreSize;
+import io.lumeo.storage.plan.Change.StoreSize;
 import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;

@@ -3,9 +3,9 @@ package io.lumeo.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.driver.NodeView;
-import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -2,14 +2,14 @@ package io.lumeo.cli.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.cli.CommandLineFixture;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.operations.AllCommands;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.Commands;
-import io.lumeo.configuration.HostSettings;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.Connections;

@@ -3,9 +3,9 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.thin.PoolFiles;
-import io.lumeo.thin.Volumes;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;

@@ -3,11 +3,11 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.configuration.HostSettings;
+import io.lumeo.common.json.Records;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.storage.ForwardingSystem;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;

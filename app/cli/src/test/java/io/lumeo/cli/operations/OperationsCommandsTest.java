@@ -24,7 +24,7 @@ import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.ConfiguredHosts;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateLocation;
-import io.lumeo.testing.PostgresServer;
+import io.lumeo.testing.rig.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.testing.PostgresServer;
+import io.lumeo.testing.rig.PostgresServer;
 
 /// The same, remembered in PostgreSQL.
 class StateCommandsInPostgresIT extends StateCommandsTest {

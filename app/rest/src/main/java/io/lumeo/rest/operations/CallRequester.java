@@ -1,7 +1,8 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.Author;
+import io.lumeo.agent.change.Author;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.Words;
 import io.lumeo.http.Call;
 import io.lumeo.http.Caller;
 import io.lumeo.http.Route;
@@ -10,8 +11,7 @@ import io.lumeo.service.ProgressScope;
 import io.lumeo.service.Requester;
 import io.lumeo.service.server.ServedSystems;
 import io.lumeo.service.server.ServerContext;
-import io.lumeo.storage.Address;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.naming.Address;
 import java.util.List;
 import java.util.Optional;
 

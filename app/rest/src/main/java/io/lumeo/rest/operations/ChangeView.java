@@ -1,9 +1,9 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.common.json.Records;
 import io.lumeo.http.Caller;
 import io.lumeo.service.ChangeReport;
-import io.lumeo.storage.PlanView;
-import io.lumeo.storage.Records;
+import io.lumeo.storage.plan.PlanView;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.ConfigurationHistory.Version;
-import io.lumeo.configuration.Mistake;
+import io.lumeo.configuration.syntax.Mistake;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Role;

@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.Author;
+import io.lumeo.agent.change.Author;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Caller;
@@ -16,10 +16,10 @@ import io.lumeo.service.client.InventoryPage;
 import io.lumeo.service.server.RemoteDriverService;
 import io.lumeo.service.server.ServedSystems;
 import io.lumeo.service.server.ServerContext;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Plan;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -1,9 +1,11 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.watch.ForecastView;
+import io.lumeo.agent.forecast.ForecastView;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Records;
 import io.lumeo.forecasts.Measure;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
@@ -18,10 +20,8 @@ import io.lumeo.service.server.Member;
 import io.lumeo.service.server.MonitoringService;
 import io.lumeo.service.server.MonitoringService.Series;
 import io.lumeo.service.server.ServedSystems;
-import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,11 +1,11 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.runs.Migration;
-import io.lumeo.agent.runs.MigrationStatus;
-import io.lumeo.agent.runs.MigrationStatus.State;
-import io.lumeo.agent.runs.Migrator;
-import io.lumeo.agent.runs.MovedVolume;
+import io.lumeo.agent.migration.Migration;
+import io.lumeo.agent.migration.MigrationStatus;
+import io.lumeo.agent.migration.MigrationStatus.State;
+import io.lumeo.agent.migration.Migrator;
+import io.lumeo.agent.migration.MovedVolume;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Role;
@@ -16,8 +16,8 @@ import io.lumeo.service.backup.MigrationService;
 import io.lumeo.service.backup.MigrationService.CancelledMigration;
 import io.lumeo.service.server.ManagedSystems;
 import io.lumeo.service.server.ServedSystems;
-import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.naming.Address;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.common.json.Records;
 import io.lumeo.configuration.PolicyChange;
-import io.lumeo.storage.Records;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.stream.Stream;

@@ -4,13 +4,13 @@ import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.alerts.Thresholds;
 import io.lumeo.storage.Capability;
-import io.lumeo.storage.CommandTarget;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.VolumeOption;
+import io.lumeo.storage.health.CommandTarget;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.naming.OwnTags;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

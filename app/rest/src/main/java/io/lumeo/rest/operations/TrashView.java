@@ -2,10 +2,10 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.agent.SpaceCounts.Count;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.OwnTags;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

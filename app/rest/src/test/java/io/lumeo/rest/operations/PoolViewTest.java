@@ -3,11 +3,11 @@ package io.lumeo.rest.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.StatusBoard;
+import io.lumeo.common.json.Records;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.CommandTarget;
-import io.lumeo.storage.Health;
-import io.lumeo.storage.HostShell;
-import io.lumeo.storage.Records;
+import io.lumeo.storage.health.CommandTarget;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.HostShell;
 import io.lumeo.testing.SampleDataPool;
 import java.util.List;
 import org.junit.jupiter.api.Test;

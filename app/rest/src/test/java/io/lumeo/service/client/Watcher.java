@@ -1,6 +1,6 @@
 package io.lumeo.service.client;
 
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.api;
 
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Route;
 import io.lumeo.http.Shape;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;

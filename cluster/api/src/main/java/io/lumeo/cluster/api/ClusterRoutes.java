@@ -1,8 +1,8 @@
 package io.lumeo.cluster.api;
 
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.ClusterStatus;
-import io.lumeo.cluster.protocol.Vitals;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.cluster.protocol.status.Vitals;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Route;
 import io.lumeo.http.Shape;

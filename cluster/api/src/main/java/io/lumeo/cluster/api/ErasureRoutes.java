@@ -1,8 +1,8 @@
 package io.lumeo.cluster.api;
 
-import io.lumeo.cluster.protocol.CodingStatus;
-import io.lumeo.cluster.protocol.FileHealth;
 import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.files.FileHealth;
+import io.lumeo.cluster.protocol.status.CodingStatus;
 import io.lumeo.http.Call;
 import io.lumeo.http.Route;
 import java.io.IOException;

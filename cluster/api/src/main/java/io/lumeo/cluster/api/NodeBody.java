@@ -1,10 +1,10 @@
 package io.lumeo.cluster.api;
 
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.ClusterStatus;
-import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

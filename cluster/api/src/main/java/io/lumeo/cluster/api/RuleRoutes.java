@@ -2,13 +2,13 @@ package io.lumeo.cluster.api;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.FolderRule;
-import io.lumeo.cluster.protocol.RuleEdit;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.cluster.protocol.files.RuleEdit;
+import io.lumeo.common.text.Units;
 import io.lumeo.http.Call;
 import io.lumeo.http.Route;
-import io.lumeo.storage.Units;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

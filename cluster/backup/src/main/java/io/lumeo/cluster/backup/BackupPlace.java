@@ -1,10 +1,10 @@
 package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.buckets.BucketUrl;
 import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.common.Progress;
+import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.Progress;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;

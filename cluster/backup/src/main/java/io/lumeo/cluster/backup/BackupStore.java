@@ -1,6 +1,6 @@
 package io.lumeo.cluster.backup;
 
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;

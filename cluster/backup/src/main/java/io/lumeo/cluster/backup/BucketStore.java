@@ -1,13 +1,13 @@
 package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.buckets.BucketFolders;
-import io.lumeo.buckets.BucketUrl;
-import io.lumeo.buckets.FolderIndex;
-import io.lumeo.buckets.FolderIndex.Piece;
-import io.lumeo.buckets.ObjectStore;
-import io.lumeo.buckets.S3Store;
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
+import io.lumeo.copies.buckets.BucketFolders;
+import io.lumeo.copies.buckets.BucketUrl;
+import io.lumeo.copies.buckets.FolderIndex;
+import io.lumeo.copies.buckets.FolderIndex.Piece;
+import io.lumeo.copies.buckets.ObjectStore;
+import io.lumeo.copies.buckets.S3Store;
 import io.lumeo.storage.StorageFailure;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -2,9 +2,9 @@ package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.Records;
+import io.lumeo.common.Progress;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;

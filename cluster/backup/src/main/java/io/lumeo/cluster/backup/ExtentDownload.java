@@ -5,7 +5,7 @@ import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.storage.Sha256;
+import io.lumeo.common.Sha256;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.backup;
 
 import io.lumeo.block.TrustedFolder;
-import io.lumeo.storage.DurableFiles;
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.Sha256;
+import io.lumeo.common.DurableFiles;
+import io.lumeo.common.Progress;
+import io.lumeo.common.Sha256;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.Records;
-import io.lumeo.storage.Sha256;
+import io.lumeo.common.Progress;
+import io.lumeo.common.Sha256;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,8 +2,8 @@ package io.lumeo.cluster.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.Sha256;
+import io.lumeo.common.Progress;
+import io.lumeo.common.Sha256;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,8 +2,8 @@ package io.lumeo.cluster.datanode;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Predicate;

@@ -4,7 +4,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.ReplicaState;
-import io.lumeo.cluster.protocol.TierSpace;
+import io.lumeo.cluster.protocol.status.TierSpace;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;

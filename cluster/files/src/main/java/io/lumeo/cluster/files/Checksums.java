@@ -1,7 +1,7 @@
 package io.lumeo.cluster.files;
 
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Span;
+import io.lumeo.cluster.protocol.files.Span;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;

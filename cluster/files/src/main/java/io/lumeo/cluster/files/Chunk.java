@@ -2,8 +2,8 @@ package io.lumeo.cluster.files;
 
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Segment;
-import io.lumeo.cluster.protocol.Span;
+import io.lumeo.cluster.protocol.files.Segment;
+import io.lumeo.cluster.protocol.files.Span;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;

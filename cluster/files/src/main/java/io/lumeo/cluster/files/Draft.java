@@ -3,10 +3,10 @@ package io.lumeo.cluster.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.Redundancy;
-import io.lumeo.cluster.protocol.Span;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.Redundancy;
+import io.lumeo.cluster.protocol.files.Span;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;

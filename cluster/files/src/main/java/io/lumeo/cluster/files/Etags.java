@@ -2,7 +2,7 @@ package io.lumeo.cluster.files;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.cluster.protocol.files.Upload;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

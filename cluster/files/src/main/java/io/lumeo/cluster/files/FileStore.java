@@ -1,11 +1,11 @@
 package io.lumeo.cluster.files;
 
-import io.lumeo.cluster.protocol.FilePage;
-import io.lumeo.cluster.protocol.FileQuery;
-import io.lumeo.cluster.protocol.FileVersion;
-import io.lumeo.cluster.protocol.FolderRule;
-import io.lumeo.cluster.protocol.Precondition;
-import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.cluster.protocol.files.Precondition;
+import io.lumeo.cluster.protocol.files.Upload;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -122,12 +122,12 @@ public interface FileStore {
 
   void removeRule(String prefix) throws IOException;
 
-  /// As [io.lumeo.cluster.protocol.FileChange.EnableVersioning].
+  /// As [io.lumeo.cluster.protocol.files.FileChange.EnableVersioning].
   ///
   /// @return an id above those of all earlier versions, and below those of all later ones
   long enableVersioning(String bucket) throws IOException;
 
-  /// As [io.lumeo.cluster.protocol.FileChange.EndVersioning].
+  /// As [io.lumeo.cluster.protocol.files.FileChange.EndVersioning].
   void endVersioning(String bucket) throws IOException;
 
   // Properties: small records of those who serve files, such as buckets and access keys. A gateway

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.files;
 
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Span;
+import io.lumeo.cluster.protocol.files.Span;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.lumeo.cluster.files;
 import io.lumeo.cluster.files.LostSegments.Lost;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Span;
+import io.lumeo.cluster.protocol.files.Span;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

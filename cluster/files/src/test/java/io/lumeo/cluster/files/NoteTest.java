@@ -3,7 +3,7 @@ package io.lumeo.cluster.files;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.Span;
+import io.lumeo.cluster.protocol.files.Span;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;

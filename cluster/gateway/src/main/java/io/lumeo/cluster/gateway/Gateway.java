@@ -16,7 +16,7 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Service;
 import io.lumeo.cluster.protocol.Timings;
-import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.System.Logger.Level;

@@ -1,13 +1,13 @@
 package io.lumeo.cluster.gateway;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cluster.protocol.Segment;
-import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.cluster.protocol.files.Segment;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.nbd.Export;
 import io.lumeo.nbd.ExportInfo;
 import io.lumeo.nbd.Exports;
-import io.lumeo.storage.ExportNames;
-import io.lumeo.storage.VolumeRef;
+import io.lumeo.storage.naming.ExportNames;
+import io.lumeo.storage.naming.VolumeRef;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;

@@ -3,14 +3,21 @@ package io.lumeo.cluster.master;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.lumeo.cluster.master.leader.Administration;
+import io.lumeo.cluster.master.leader.Futures;
+import io.lumeo.cluster.master.leader.GuardedLeader;
+import io.lumeo.cluster.master.leader.MovingAverage;
+import io.lumeo.cluster.master.leader.Office;
+import io.lumeo.cluster.master.leader.StatusReport;
+import io.lumeo.cluster.master.leader.Term;
+import io.lumeo.cluster.master.membership.Enrollments;
+import io.lumeo.cluster.master.restore.Restoration;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.HistoryMarkers;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.FilePage;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Network;
 import io.lumeo.cluster.protocol.Peer;
@@ -19,6 +26,8 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Service;
 import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.status.Enrolled;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -30,8 +39,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A master of a cluster. While it leads it decides, through a [Leader]; otherwise it names the one
-/// that does, and answers those who accept metadata that may be old.
+/// A master of a cluster. While it leads it decides, through a
+/// [io.lumeo.cluster.master.leader.Leader]; otherwise it names the one that does, and answers those
+/// who accept metadata that may be old.
 ///
 /// For use on its event loop, except where a method says otherwise.
 public final class Master implements Service {
@@ -295,7 +305,7 @@ public final class Master implements Service {
 
   /// How a follower refuses. Its leader knows it by these words; with others, every read would cost
   /// an entry in the log during an upgrade.
-  static ClusterException redirection(String follower, String leaderAddress) {
+  public static ClusterException redirection(String follower, String leaderAddress) {
     return new ClusterException(
         Code.NOT_LEADER,
         "master " + follower + " does not lead now; ask " + leaderAddress,

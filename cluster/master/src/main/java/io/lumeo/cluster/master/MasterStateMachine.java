@@ -76,7 +76,7 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
     return new byte[Long.BYTES];
   }
 
-  static byte[] entry(long tenure, Command command) {
+  public static byte[] entry(long tenure, Command command) {
     var bytes = CommandCodec.encode(command);
     return ByteBuffer.allocate(Long.BYTES + bytes.length).putLong(tenure).put(bytes).array();
   }

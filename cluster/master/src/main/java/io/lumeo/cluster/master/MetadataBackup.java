@@ -3,9 +3,9 @@ package io.lumeo.cluster.master;
 import io.lumeo.cluster.metadata.Census;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Settlement;
-import io.lumeo.cluster.protocol.DatanodeStatus;
-import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.status.Enrolled;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Instant;
@@ -41,19 +41,19 @@ public final class MetadataBackup {
     state.nodes().forEach(node -> disks.put(node.id(), workingDisks(node.status())));
   }
 
-  Set<String> datanodes() {
+  public Set<String> datanodes() {
     return disks.keySet();
   }
 
   /// Those that have failed, or that worked and are not there.
-  Set<String> absentDisks(DatanodeStatus now) {
+  public Set<String> absentDisks(DatanodeStatus now) {
     var absent = new TreeSet<>(disks.getOrDefault(now.node(), List.of()));
     now.disks().forEach(disk -> absent.add(disk.name()));
     workingDisks(now).forEach(absent::remove);
     return absent;
   }
 
-  byte[] settle(Census census, int chance, Instant at) throws IOException {
+  public byte[] settle(Census census, int chance, Instant at) throws IOException {
     census.setRevoked(revoked);
     return Settlement.settle(geometry, image, census, chance, at);
   }

@@ -3,12 +3,12 @@ package io.lumeo.cluster.master;
 import static io.lumeo.testing.ScriptedNetwork.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cluster.master.leader.Term;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.CommandCodec;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.Peer;
@@ -17,6 +17,7 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Timings;
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedLog;
 import io.lumeo.testing.SimulatedLoop;
@@ -32,24 +33,24 @@ import java.util.concurrent.CompletableFuture;
 
 /// The term of a single master with the volume `v`, and stand-ins for the datanodes `a`, `b` and
 /// `c`.
-final class MasterFixture {
+public final class MasterFixture {
   private final Random random = new Random(1);
   private final SimulatedClock clock = new SimulatedClock();
   private final SimulatedLoop loop = new SimulatedLoop(clock, random);
-  final SimulatedNetwork network = new SimulatedNetwork(clock, random);
-  final SimulatedLog log;
-  final Term term;
+  public final SimulatedNetwork network = new SimulatedNetwork(clock, random);
+  public final SimulatedLog log;
+  public final Term term;
 
   /// What the datanodes report of their history.
-  DatanodeRequest.SeenHistory history = new DatanodeRequest.SeenHistory(1, 0, 0);
+  public DatanodeRequest.SeenHistory history = new DatanodeRequest.SeenHistory(1, 0, 0);
 
   /// How far the last write session of each datanode came.
-  final Map<String, DatanodeRequest.Position> positions = new HashMap<>();
+  public final Map<String, DatanodeRequest.Position> positions = new HashMap<>();
 
   /// The sources of the last sync of each datanode.
-  final Map<String, List<String>> syncSources = new HashMap<>();
+  public final Map<String, List<String>> syncSources = new HashMap<>();
 
-  MasterFixture() {
+  public MasterFixture() {
     var member = new ReplicatedLog.Member("m", "m", "m");
     var machine = new MasterStateMachine(Geometry.STANDARD);
     log = new SimulatedLog(clock, random, network, List.of(member));
@@ -76,21 +77,21 @@ final class MasterFixture {
     await(term.commit(new Command.ChangeVolumes("create", create, Instant.EPOCH)));
   }
 
-  static DatanodeStatus status(String node, long incarnation) {
+  public static DatanodeStatus status(String node, long incarnation) {
     var disk = new DatanodeStatus.Disk("disk", false, 1L << 40, 0, null);
     return new DatanodeStatus(node, node, node, "zone", incarnation, 1, 0, List.of(disk), null);
   }
 
-  void passMillis(long millis) {
+  public void passMillis(long millis) {
     clock.advance(Duration.ofMillis(millis));
   }
 
-  <T> T await(CompletableFuture<T> future) {
+  public <T> T await(CompletableFuture<T> future) {
     settle(future);
     return future.join();
   }
 
-  Code failure(CompletableFuture<?> future) {
+  public Code failure(CompletableFuture<?> future) {
     settle(future);
     return errorOf(future);
   }

@@ -2,10 +2,10 @@ package io.lumeo.cluster.metadata;
 
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
-import io.lumeo.cluster.protocol.DatanodeStatus;
-import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.status.Enrolled;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -18,17 +18,17 @@ import org.jspecify.annotations.Nullable;
 /// What the datanodes say that they hold, for a [Settlement]. Not thread-safe.
 public final class Census {
   /// A replica on a datanode.
-  record Holding(String node, ReplicaReport report) {}
+  public record Holding(String node, ReplicaReport report) {}
 
   /// The newest generation of an extent that is complete somewhere. It has all that was flushed,
   /// even if it was never committed: only current replicas are prepared for a generation, and
   /// nothing is acknowledged in an older one once one of them is.
-  record Newest(long generation, List<Holding> replicas) {
-    List<String> nodes() {
+  public record Newest(long generation, List<Holding> replicas) {
+    public List<String> nodes() {
       return replicas.stream().map(Holding::node).toList();
     }
 
-    @Nullable ReplicaLabel label() {
+    public @Nullable ReplicaLabel label() {
       return replicas.getFirst().report().label();
     }
   }

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.metadata;
 
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.DatanodeStatus;
-import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

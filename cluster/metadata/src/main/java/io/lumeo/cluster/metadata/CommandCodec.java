@@ -1,9 +1,13 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.metadata.codec.BackupCodec;
+import io.lumeo.cluster.metadata.codec.Decoder;
+import io.lumeo.cluster.metadata.codec.Encoder;
+import io.lumeo.cluster.metadata.codec.ProtocolCodec;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ProtocolVersion;
+import io.lumeo.cluster.protocol.files.FileChange;
 
 /// Commands as entries of the log: a number for the kind, then the components in their order. The
 /// log outlives a release, so a number keeps its meaning and its components. Thread-safe.

@@ -2,15 +2,25 @@ package io.lumeo.cluster.metadata;
 
 import static java.util.Objects.requireNonNull;
 
+import io.lumeo.cluster.metadata.files.FileListing;
+import io.lumeo.cluster.metadata.files.FilePaths;
+import io.lumeo.cluster.metadata.files.FileTables;
+import io.lumeo.cluster.metadata.files.Retention;
+import io.lumeo.cluster.metadata.files.SegmentRow;
+import io.lumeo.cluster.metadata.files.SpanRow;
+import io.lumeo.cluster.metadata.files.UploadRow;
+import io.lumeo.cluster.metadata.tables.Tables;
+import io.lumeo.cluster.metadata.tables.Views;
+import io.lumeo.cluster.metadata.tables.VolumeRow;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.FilePage;
-import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileRequest;
-import io.lumeo.cluster.protocol.FileTotals;
-import io.lumeo.cluster.protocol.FileVersion;
-import io.lumeo.cluster.protocol.FolderRule;
-import io.lumeo.cluster.protocol.Segment;
-import io.lumeo.cluster.protocol.Upload;
+import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.cluster.protocol.files.Segment;
+import io.lumeo.cluster.protocol.files.Upload;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -42,7 +52,7 @@ public final class FileState {
       boolean full,
       Instant writtenAt) {}
 
-  /// What one [io.lumeo.cluster.protocol.FileChange.Expire] would look at.
+  /// What one [io.lumeo.cluster.protocol.files.FileChange.Expire] would look at.
   ///
   /// @param due whether it would purge anything
   /// @param last the path after which the next page begins

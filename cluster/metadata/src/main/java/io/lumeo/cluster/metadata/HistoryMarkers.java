@@ -1,6 +1,7 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.metadata.tables.Tables;
+import io.lumeo.cluster.protocol.files.FileChange;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.Optional;

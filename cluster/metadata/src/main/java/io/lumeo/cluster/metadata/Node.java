@@ -1,7 +1,7 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 
 /// What the masters know of a datanode.
 ///

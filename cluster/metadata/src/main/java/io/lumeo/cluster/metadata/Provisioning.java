@@ -1,7 +1,7 @@
 package io.lumeo.cluster.metadata;
 
 /// What is reserved for an extent, from the least to the most.
-enum Provisioning {
+public enum Provisioning {
   THIN,
   THICK,
   /// Thick, and in the performance tier.

@@ -1,5 +1,7 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.cluster.metadata.codec.StateImage;
+import io.lumeo.cluster.metadata.files.FilePaths;
 import io.lumeo.cluster.protocol.DatanodeProperties;
 import io.lumeo.cluster.protocol.Geometry;
 import java.io.ByteArrayInputStream;

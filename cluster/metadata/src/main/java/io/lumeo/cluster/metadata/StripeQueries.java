@@ -1,10 +1,17 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.cluster.metadata.files.SegmentRow;
+import io.lumeo.cluster.metadata.stripes.CodingFigures;
+import io.lumeo.cluster.metadata.stripes.StripeRow;
+import io.lumeo.cluster.metadata.stripes.Stripes;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
+import io.lumeo.cluster.metadata.tables.Tables;
+import io.lumeo.cluster.metadata.tables.Views;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.ClusterStatus;
-import io.lumeo.cluster.protocol.CodingStatus;
-import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.Stripe;
+import io.lumeo.cluster.protocol.files.Redundancy;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.cluster.protocol.status.CodingStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

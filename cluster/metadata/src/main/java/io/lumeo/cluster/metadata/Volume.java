@@ -20,7 +20,7 @@ public record Volume(
     Instant createdAt,
     SortedSet<String> tags) {
   /// What it wants its extents to be.
-  Provisioning claim() {
+  public Provisioning claim() {
     if (snapshot || trashed) {
       return Provisioning.THIN;
     }
@@ -30,7 +30,7 @@ public record Volume(
     return options.thick() ? Provisioning.THICK : Provisioning.THIN;
   }
 
-  Volume withContent(long newSizeBytes, @Nullable String newOrigin) {
+  public Volume withContent(long newSizeBytes, @Nullable String newOrigin) {
     return new Volume(
         uuid, name, snapshot, trashed, newSizeBytes, options, newOrigin, createdAt, tags);
   }

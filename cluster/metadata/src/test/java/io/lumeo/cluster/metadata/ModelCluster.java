@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.VolumeChange;
-import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -21,21 +21,21 @@ import org.jspecify.annotations.Nullable;
 
 /// A state with naive datanodes, and a leader and a gateway that never fail. The uuid of a volume
 /// is its name after a `#`.
-final class ModelCluster {
-  static final Geometry TINY = new Geometry(4096, 4);
-  static final long BLOCK = TINY.blockBytes();
-  static final long EXTENT = TINY.extentBytes();
+public final class ModelCluster {
+  public static final Geometry TINY = new Geometry(4096, 4);
+  public static final long BLOCK = TINY.blockBytes();
+  public static final long EXTENT = TINY.extentBytes();
 
-  final ClusterState state;
+  public final ClusterState state;
   final TreeMap<String, ModelDatanode> nodes = new TreeMap<>();
   private long counter;
 
-  ModelCluster(Geometry geometry) {
+  public ModelCluster(Geometry geometry) {
     state = new ClusterState(geometry);
   }
 
   /// With datanodes `d1`, `d2`, … on hosts of their own.
-  static ModelCluster of(Geometry geometry, int datanodes, int extentsEach) {
+  public static ModelCluster of(Geometry geometry, int datanodes, int extentsEach) {
     var cluster = new ModelCluster(geometry);
     for (int n = 1; n <= datanodes; n++) {
       cluster.addNode("d" + n, "h" + n, "z", extentsEach);
@@ -43,20 +43,20 @@ final class ModelCluster {
     return cluster;
   }
 
-  static VolumeChange.Options options(int replicas, boolean thick) {
+  public static VolumeChange.Options options(int replicas, boolean thick) {
     return new VolumeChange.Options(replicas, 1, thick, null, false);
   }
 
-  static VolumeChange create(String name, long sizeBytes, VolumeChange.Options options) {
+  public static VolumeChange create(String name, long sizeBytes, VolumeChange.Options options) {
     return new VolumeChange.Create("#" + name, name, sizeBytes, options, new TreeSet<>());
   }
 
-  static VolumeChange snapshot(String of, String name) {
+  public static VolumeChange snapshot(String of, String name) {
     return new VolumeChange.Snapshot(
         List.of(new VolumeChange.SnapshotOf("#" + of, "#" + name, name, new TreeSet<>())));
   }
 
-  static VolumeChange cloneOf(String of, String name, @Nullable Boolean thick) {
+  public static VolumeChange cloneOf(String of, String name, @Nullable Boolean thick) {
     return new VolumeChange.Clone("#" + of, "#" + name, name, thick, new TreeSet<>());
   }
 
@@ -74,7 +74,7 @@ final class ModelCluster {
     }
   }
 
-  ModelDatanode addNode(String id, String host, String zone, int extents) {
+  public ModelDatanode addNode(String id, String host, String zone, int extents) {
     var geometry = state.geometry();
     var node = new ModelDatanode(id, host, zone, geometry, extents * geometry.extentBytes());
     nodes.put(id, node);
@@ -82,11 +82,11 @@ final class ModelCluster {
     return node;
   }
 
-  ModelDatanode node(String id) {
+  public ModelDatanode node(String id) {
     return Objects.requireNonNull(nodes.get(id));
   }
 
-  Outcome.Applied apply(Command command) {
+  public Outcome.Applied apply(Command command) {
     var outcome = state.apply(CommandCodec.decode(CommandCodec.encode(command)));
     var applied = assertInstanceOf(Outcome.Applied.class, outcome, outcome::toString);
     assertEquals(List.of(), state.violations());
@@ -94,7 +94,7 @@ final class ModelCluster {
   }
 
   /// Answers with the message.
-  String refuse(Code code, Command command) {
+  public String refuse(Code code, Command command) {
     var before = image(state);
     var refusal = assertInstanceOf(Outcome.Refused.class, state.apply(command)).exception();
     assertEquals(code, refusal.code(), refusal.getMessage());
@@ -102,7 +102,7 @@ final class ModelCluster {
     return String.valueOf(refusal.getMessage());
   }
 
-  String refuse(Code code, VolumeChange change) {
+  public String refuse(Code code, VolumeChange change) {
     return refuse(code, command(change));
   }
 
@@ -110,15 +110,15 @@ final class ModelCluster {
     return new Command.ChangeVolumes("change-" + ++counter, change, Instant.EPOCH);
   }
 
-  void change(VolumeChange change) {
+  public void change(VolumeChange change) {
     apply(command(change));
   }
 
-  long attach(String name) {
+  public long attach(String name) {
     return apply(new Command.GrantLease("#" + name, "g1", "g1:1", 1, ++counter)).decision();
   }
 
-  Extent open(String name, long epoch, int slot) {
+  public Extent open(String name, long epoch, int slot) {
     var begun = apply(new Command.BeginOpen("#" + name, epoch, slot));
     var extent = extent(begun.pid());
     var up =
@@ -130,7 +130,7 @@ final class ModelCluster {
   }
 
   /// Attaches, writes blocks of one slot, closes and detaches.
-  void write(String name, int slot, int... blocks) {
+  public void write(String name, int slot, int... blocks) {
     long epoch = attach(name);
     var extent = open(name, epoch, slot);
     for (int block : blocks) {
@@ -143,22 +143,22 @@ final class ModelCluster {
     apply(new Command.EndLease("#" + name, epoch));
   }
 
-  void copy(long pid, String to) {
+  public void copy(long pid, String to) {
     apply(new Command.AddReplica(pid, to));
     var extent = extent(pid);
     node(to).copy(extent, node(extent.current().getFirst()));
     apply(new Command.ReplicaSynced(pid, extent.version(), to));
   }
 
-  void drop(long pid, String from) {
+  public void drop(long pid, String from) {
     apply(new Command.DropReplica(pid, extent(pid).version(), from, false));
   }
 
-  void report() {
+  public void report() {
     nodes.values().forEach(node -> apply(node.report(state.lastDecision())));
   }
 
-  void scan() {
+  public void scan() {
     do {
       apply(new Command.Scan());
     } while (state.scanIsUnfinished());
@@ -176,7 +176,7 @@ final class ModelCluster {
   }
 
   /// Goes on until masters and datanodes agree.
-  void settle() {
+  public void settle() {
     report();
     scan();
     provisions().run();
@@ -185,19 +185,19 @@ final class ModelCluster {
     scan();
   }
 
-  long allocatedBytes() {
+  public long allocatedBytes() {
     return state.space().allocatedBytes();
   }
 
-  VolumeInfo info(String name) {
+  public VolumeInfo info(String name) {
     return state.volumeInfo(name).orElseThrow();
   }
 
-  Extent extent(long pid) {
+  public Extent extent(long pid) {
     return state.extent(pid).orElseThrow();
   }
 
-  Extent extent(String name, int slot) {
+  public Extent extent(String name, int slot) {
     return extent(state.slot("#" + name, slot).orElseThrow().pid());
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// A naive datanode: each replica is a map from its blocks to the writes that filled them.
-final class ModelDatanode {
+public final class ModelDatanode {
   private static final class Held {
     final Map<Integer, Long> blocks = new HashMap<>();
     boolean thin;
@@ -19,7 +19,7 @@ final class ModelDatanode {
   }
 
   final String id;
-  long capacityBytes;
+  public long capacityBytes;
   long failedBytes;
   DatanodeStatus.@Nullable Tier tier;
 
@@ -37,7 +37,7 @@ final class ModelDatanode {
     this.capacityBytes = capacityBytes;
   }
 
-  void prepare(Extent extent) {
+  public void prepare(Extent extent) {
     if (!replicas.containsKey(extent.pid())) {
       var parent = replicas.get(extent.origin());
       make(extent, parent == null ? Map.of() : parent.blocks);
@@ -48,7 +48,7 @@ final class ModelDatanode {
     make(extent, source.held(extent.pid()).blocks);
   }
 
-  void write(long pid, int block, long content) {
+  public void write(long pid, int block, long content) {
     held(pid).blocks.put(block, content);
   }
 

@@ -4,10 +4,10 @@ import static io.lumeo.cluster.metadata.ModelCluster.EXTENT;
 import static io.lumeo.cluster.metadata.ModelCluster.TINY;
 import static io.lumeo.cluster.metadata.ModelCluster.options;
 
-import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Slot;
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Explanation;
 import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.status.Explanation;
 import io.lumeo.testing.SeededTest;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

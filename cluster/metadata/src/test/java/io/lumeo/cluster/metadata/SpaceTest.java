@@ -13,8 +13,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -2,14 +2,14 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Service;
-import io.lumeo.storage.Records;
-import io.lumeo.storage.Sha256;
+import io.lumeo.cluster.protocol.status.Enrolled;
+import io.lumeo.common.Sha256;
+import io.lumeo.common.json.Records;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.time.Duration;

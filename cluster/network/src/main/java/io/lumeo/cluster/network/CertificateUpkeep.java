@@ -2,11 +2,11 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.Done;
-import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.Network;
+import io.lumeo.cluster.protocol.status.Enrolled;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -4,7 +4,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Request;
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Records;
 import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;

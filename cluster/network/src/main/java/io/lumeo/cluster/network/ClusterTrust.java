@@ -1,8 +1,8 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.storage.Records;
-import io.lumeo.storage.Sha256;
+import io.lumeo.common.Sha256;
+import io.lumeo.common.json.Records;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidator;

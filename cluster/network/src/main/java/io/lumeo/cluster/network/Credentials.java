@@ -1,9 +1,9 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.status.Enrolled;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;

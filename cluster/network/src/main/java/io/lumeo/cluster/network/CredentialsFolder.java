@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.lumeo.block.TrustedFolder;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.common.DurableFiles;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

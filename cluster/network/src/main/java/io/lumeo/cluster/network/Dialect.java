@@ -1,7 +1,7 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ProtocolVersion;
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Records;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.RecordComponent;

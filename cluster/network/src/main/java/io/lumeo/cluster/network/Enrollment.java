@@ -3,7 +3,7 @@ package io.lumeo.cluster.network;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.storage.RetryWindow;
+import io.lumeo.common.RetryWindow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.common.Sha256;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.Sha256;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.regex.Pattern;

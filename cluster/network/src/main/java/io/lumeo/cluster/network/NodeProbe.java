@@ -1,8 +1,8 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
 import io.lumeo.http.HttpClient;
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

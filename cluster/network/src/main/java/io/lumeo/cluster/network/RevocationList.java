@@ -1,8 +1,8 @@
 package io.lumeo.cluster.network;
 
-import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.storage.Sha256;
+import io.lumeo.cluster.protocol.status.Enrolled;
+import io.lumeo.common.Sha256;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.security.DigestException;

@@ -9,14 +9,14 @@ import static io.lumeo.cluster.protocol.Peer.Role.MASTER;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeProperties;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.S3Properties;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.S3Properties;
 
 /// Who may send which request, and who may answer it. An administrator may act as a gateway, to
 /// read snapshots and write copies.

@@ -11,7 +11,8 @@ import javax.security.auth.x500.X500Principal;
 
 /// Whom a certificate names: `CN=` the node, `OU=` its role, `O=` the cluster's uuid.
 ///
-/// @param revocations see [io.lumeo.cluster.protocol.Enrolled]; the high bits of the serial number
+/// @param revocations see [io.lumeo.cluster.protocol.status.Enrolled]; the high bits of the serial
+///   number
 record Subject(Peer peer, String cluster, int revocations) {
   private static final int RANDOM_BITS = 127;
 

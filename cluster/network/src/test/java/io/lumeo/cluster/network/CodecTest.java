@@ -9,7 +9,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.Request;
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Records;
 import io.lumeo.testing.RecordSamples;
 import io.lumeo.testing.SeededTest;
 import java.io.ByteArrayInputStream;

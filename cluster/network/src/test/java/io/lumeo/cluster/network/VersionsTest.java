@@ -9,13 +9,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.Peer.Role;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Software;
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
 import io.lumeo.testing.RecordSamples;
 import java.io.DataInputStream;
 import java.io.IOException;

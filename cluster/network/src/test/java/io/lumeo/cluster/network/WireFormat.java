@@ -2,8 +2,8 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Request;
+import io.lumeo.common.json.Records;
 import io.lumeo.problem.UnknownValue;
-import io.lumeo.storage.Records;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;

@@ -8,7 +8,7 @@ import io.lumeo.cluster.network.Enrollment;
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.format.YamlWriter;
+import io.lumeo.common.text.YamlWriter;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

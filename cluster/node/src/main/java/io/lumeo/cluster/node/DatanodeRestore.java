@@ -8,7 +8,7 @@ import io.lumeo.cluster.datanode.RestoredReplicas;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.store.ExtentStore;
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;

@@ -10,7 +10,7 @@ import io.lumeo.cluster.network.CertificateUpkeep;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.TlsNetwork;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.nbd.NbdServer;
+import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.s3.S3Server;
 import java.io.IOException;
 import java.net.URLEncoder;

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.node;
 
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Records;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;

@@ -1,10 +1,10 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Suggestions;
-import io.lumeo.storage.Units;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.text.Suggestions;
+import io.lumeo.common.text.Units;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.InetAddress;

@@ -7,7 +7,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubProgress;
 import io.lumeo.cluster.protocol.ReplicaState;
 import io.lumeo.cluster.protocol.Request;
-import io.lumeo.storage.RetryWindow;
+import io.lumeo.common.RetryWindow;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

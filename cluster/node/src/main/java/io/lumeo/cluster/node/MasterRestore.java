@@ -9,7 +9,7 @@ import io.lumeo.cluster.network.Consensus;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.storage.DurableFiles;
+import io.lumeo.common.DurableFiles;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;

@@ -5,7 +5,7 @@ import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Timings;
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Records;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package io.lumeo.cluster.node;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.cluster.protocol.RequestLog;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.lang.System.Logger.Level;

@@ -5,7 +5,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Network;
 import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.Vitals;
+import io.lumeo.cluster.protocol.status.Vitals;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;

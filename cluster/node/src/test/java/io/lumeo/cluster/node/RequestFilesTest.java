@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.RequestLog.Entry;
 import io.lumeo.cluster.protocol.RequestLog.Kind;
-import io.lumeo.storage.Json;
+import io.lumeo.common.json.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

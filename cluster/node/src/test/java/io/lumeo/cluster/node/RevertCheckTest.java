@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Network;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedLoop;
 import java.io.IOException;

@@ -3,11 +3,11 @@ package io.lumeo.cluster.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.datanode.Datanode.DiskTimes;
-import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Network;
 import io.lumeo.cluster.protocol.Request;
-import io.lumeo.cluster.protocol.Vitals;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.status.Vitals;
 import io.lumeo.testing.SimulatedClock;
 import io.lumeo.testing.SimulatedLoop;
 import java.time.Duration;

@@ -1,5 +1,10 @@
 package io.lumeo.cluster.protocol;
 
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.cluster.protocol.status.Enrolled;
+import io.lumeo.cluster.protocol.status.Explanation;
+import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.protocol;
 
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.lang.foreign.MemorySegment;
 import java.time.Instant;
 import java.util.Arrays;

@@ -1,5 +1,17 @@
 package io.lumeo.cluster.protocol;
 
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.FileHealth;
+import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileTotals;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.cluster.protocol.files.Redundancy;
+import io.lumeo.cluster.protocol.files.Segment;
+import io.lumeo.cluster.protocol.files.Span;
+import io.lumeo.cluster.protocol.files.Upload;
+import io.lumeo.cluster.protocol.status.CodingStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.SortedMap;

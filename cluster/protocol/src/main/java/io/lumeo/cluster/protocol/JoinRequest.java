@@ -9,7 +9,8 @@ public sealed interface JoinRequest extends Request<JoinRequest.Issued> {
 
   /// Asks for a new certificate for the sender.
   ///
-  /// @param revocations what its present certificate bears; see [Enrolled]
+  /// @param revocations what its present certificate bears; see
+  ///   [io.lumeo.cluster.protocol.status.Enrolled]
   record Reissue(String publicKey, int revocations) implements JoinRequest {}
 
   /// A new certificate.

@@ -4,6 +4,10 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toSet;
 
+import io.lumeo.cluster.protocol.files.Redundancy;
+import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.problem.Problem;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,7 @@
 package io.lumeo.cluster.protocol;
 
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.status.Vitals;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

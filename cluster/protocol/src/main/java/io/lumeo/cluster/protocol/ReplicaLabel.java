@@ -1,6 +1,6 @@
 package io.lumeo.cluster.protocol;
 
-import io.lumeo.storage.Sha256;
+import io.lumeo.common.Sha256;
 import java.util.HexFormat;
 
 /// For whom a replica was last opened. A datanode only keeps it; masters that are restored from a
@@ -21,7 +21,8 @@ public record ReplicaLabel(long volume, long branch, int slot, long sizeBytes) {
         + (branch == 0 ? "" : branch == FRAGMENT ? "-coded" : "-" + branch);
   }
 
-  /// What a restore calls it, if it is [found][RestoreReport.Found].
+  /// What a restore calls it, if it is
+  /// [found][io.lumeo.cluster.protocol.status.RestoreReport.Found].
   public String group() {
     return group(volume, branch);
   }

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Words;
 import java.util.Optional;
 
 /// The volumes that a plan can look up: by asking the masters, or in the last inventory. A plan

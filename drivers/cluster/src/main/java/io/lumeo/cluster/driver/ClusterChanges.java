@@ -1,15 +1,15 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.Explanation;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Difference;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Plan;
-import io.lumeo.storage.PlanId;
-import io.lumeo.storage.Progress;
+import io.lumeo.cluster.protocol.status.Explanation;
+import io.lumeo.common.Progress;
+import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Difference;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.lumeo.cluster.driver;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.VolumeInspector;
+import io.lumeo.storage.content.VolumeInspector;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Map;

@@ -1,17 +1,17 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.ClusterProblems;
-import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.Advisor;
-import io.lumeo.storage.CheckResult;
-import io.lumeo.storage.Health;
-import io.lumeo.storage.ProblemCollector;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.CheckResult;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.ProblemCollector;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

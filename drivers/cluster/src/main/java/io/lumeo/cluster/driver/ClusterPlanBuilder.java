@@ -1,15 +1,15 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.VolumeChange;
-import io.lumeo.cluster.protocol.VolumeInfo;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Plan;
-import io.lumeo.storage.PlanBuilder;
-import io.lumeo.storage.PlanId;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.VolumeRef;
-import io.lumeo.storage.VolumeUpdate;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanBuilder;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.VolumeUpdate;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;

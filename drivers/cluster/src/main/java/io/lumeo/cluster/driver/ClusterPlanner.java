@@ -1,11 +1,11 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.VolumeChange;
-import io.lumeo.cluster.protocol.VolumeInfo;
-import io.lumeo.storage.Change;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Unsupported;
-import io.lumeo.storage.TrashPlanner;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.TrashPlanner;
 import java.util.List;
 import java.util.TreeSet;
 

@@ -1,10 +1,10 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.common.text.Words;
 import io.lumeo.problem.ProblemView;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.health.Health;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.Explanation;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.status.Explanation;
 import io.lumeo.storage.SpaceExplanation;
 import io.lumeo.storage.SpaceExplanation.Action;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.lumeo.cluster.driver;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.net.URLEncoder;

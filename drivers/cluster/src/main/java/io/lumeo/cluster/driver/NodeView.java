@@ -1,10 +1,10 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.ClusterStatus;
-import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;

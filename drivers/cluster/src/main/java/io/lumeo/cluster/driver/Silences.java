@@ -1,9 +1,9 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.network.NodeProbe;
-import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.Vitals;
+import io.lumeo.cluster.protocol.status.Vitals;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;

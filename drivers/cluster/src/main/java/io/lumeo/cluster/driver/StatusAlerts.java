@@ -2,7 +2,7 @@ package io.lumeo.cluster.driver;
 
 import static io.lumeo.cluster.driver.ClusterInventory.POOL;
 
-import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;

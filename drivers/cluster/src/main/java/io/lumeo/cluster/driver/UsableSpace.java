@@ -1,7 +1,7 @@
 package io.lumeo.cluster.driver;
 
-import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.storage.Usage;
 import java.util.List;
 import java.util.function.ToLongFunction;

@@ -2,19 +2,19 @@ package io.lumeo.cluster.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.protocol.ClusterProblems;
-import io.lumeo.cluster.protocol.ClusterStatus;
-import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.Machines;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.files.Redundancy;
+import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.common.json.Records;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.Health;
-import io.lumeo.storage.Records;
+import io.lumeo.storage.health.Health;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.lumeo.cluster.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.protocol.Vitals;
+import io.lumeo.cluster.protocol.status.Vitals;
 import io.lumeo.problem.Problem;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -5,9 +5,9 @@ import io.lumeo.policies.RetentionPlan.Verdict;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.SnapshotSelector;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.SnapshotSelector;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 /// copies' retention would keep count, so nothing is copied just to be deleted. Pure.
 ///
 /// @param missing by the uuid of their volume, the oldest first
-record CopyBacklog(SortedMap<String, List<Volume>> missing) {
+public record CopyBacklog(SortedMap<String, List<Volume>> missing) {
 
   /// @param copies the policy of the copies
   /// @param here the host that has the snapshots
@@ -70,7 +70,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   }
 
   /// The uuids of the snapshots that have half a copy.
-  static Set<String> begun(CopyTarget there) {
+  public static Set<String> begun(CopyTarget there) {
     return there.inventory().volumes().stream()
         .filter(copy -> copy.pool().equals(there.pool().uuid()) && OwnTags.isArriving(copy.tags()))
         .flatMap(copy -> OwnTags.copiedIn(copy.tags()).stream())
@@ -86,7 +86,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   }
 
   /// The snapshots of a policy's runs.
-  static List<Volume> made(ResolvedPolicy policy, Inventory here) {
+  public static List<Volume> made(ResolvedPolicy policy, Inventory here) {
     return VolumeSelection.snapshotVolumes(here)
         .filter(snapshot -> {
           var run = SnapshotTags.run(snapshot.tags());
@@ -119,7 +119,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   /// one has snapshots and no copy.
   ///
   /// @param volumes their uuids
-  static Optional<Instant> reached(
+  public static Optional<Instant> reached(
       ResolvedPolicy policy, Set<String> volumes, Inventory here, CopyTarget there) {
     var newest = new HashMap<String, Instant>();
     wholeCopies(there)

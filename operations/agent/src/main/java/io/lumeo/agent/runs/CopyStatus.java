@@ -2,8 +2,8 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Task;
-import io.lumeo.configuration.CopySettings;
-import io.lumeo.configuration.PolicySettings;
+import io.lumeo.configuration.settings.CopySettings;
+import io.lumeo.configuration.settings.PolicySettings;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

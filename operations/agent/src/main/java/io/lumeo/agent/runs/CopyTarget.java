@@ -3,12 +3,12 @@ package io.lumeo.agent.runs;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.NameResolver;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -28,7 +28,7 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
   }
 
   /// The same by a look that was just taken.
-  static CopyTarget in(HostSetup host, Inventory inventory, Optional<String> pool)
+  public static CopyTarget in(HostSetup host, Inventory inventory, Optional<String> pool)
       throws StorageFailure {
     var all = inventory.pools().stream().filter(Pool::isThin).toList();
     var meant =

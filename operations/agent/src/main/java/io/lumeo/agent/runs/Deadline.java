@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.TimeSource;
-import io.lumeo.storage.Progress;
+import io.lumeo.agent.process.TimeSource;
+import io.lumeo.common.Progress;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 

@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.configuration.GrowthSettings;
+import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.GrowthDecision;
 import io.lumeo.policies.GrowthFacts;
@@ -9,13 +9,13 @@ import io.lumeo.policies.GrowthPolicy;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.policies.SnapshotAdmission;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Layout;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;

@@ -1,16 +1,16 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.Intent;
-import io.lumeo.agent.PendingChange;
 import io.lumeo.agent.RunContext;
+import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.Intent;
+import io.lumeo.agent.change.PendingChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Executed;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
-import io.lumeo.configuration.Hook;
-import io.lumeo.storage.Outcome;
+import io.lumeo.configuration.settings.Hook;
+import io.lumeo.storage.plan.Outcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs and records the pre- and post-snapshot hooks of one run on the volumes' host, each with its
 /// deadline.
-record Hooks(RunContext context, ResolvedPolicy policy, Instant scheduledAt) {
+public record Hooks(RunContext context, ResolvedPolicy policy, Instant scheduledAt) {
 
   /// Runs the pre-snapshot hooks in order, and stops at the first failure.
   Optional<ActionResult> before() throws IOException, InterruptedException {
@@ -61,7 +61,7 @@ record Hooks(RunContext context, ResolvedPolicy policy, Instant scheduledAt) {
   }
 
   /// Runs the hook that stops the writer of a migration's volume.
-  ActionResult stop(Hook hook) throws IOException, InterruptedException {
+  public ActionResult stop(Hook hook) throws IOException, InterruptedException {
     var intent = context.intent(policy.actor(), "hook.stop", policy.id());
     return run(hook, intent, announce(hook, intent));
   }

@@ -1,11 +1,12 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.configuration.PolicySettings;
+import io.lumeo.agent.migration.Migration;
+import io.lumeo.common.json.Records;
+import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.Timetable;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.Volume;
 import java.util.List;
 import java.util.Set;

@@ -1,19 +1,20 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Intent;
 import io.lumeo.agent.RunContext;
+import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.Intent;
+import io.lumeo.agent.migration.MigrationLocks;
+import io.lumeo.common.Progress;
 import io.lumeo.policies.Retention;
 import io.lumeo.policies.RetentionPlan;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -174,7 +175,7 @@ public final class RetentionRun {
   }
 
   /// The change that releases a snapshot from its policy.
-  static Change release(Volume snapshot) {
+  public static Change release(Volume snapshot) {
     return new Change.SetTags(
         snapshot.uuid(), new TreeSet<>(), SnapshotTags.ownership(snapshot.tags()));
   }

@@ -2,6 +2,7 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.Task;
+import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;

@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.RunRecord;
+import io.lumeo.agent.change.ActionResult;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;

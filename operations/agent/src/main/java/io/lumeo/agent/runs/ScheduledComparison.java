@@ -1,18 +1,18 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
-import io.lumeo.configuration.CopySettings;
+import io.lumeo.agent.change.ActionResult;
+import io.lumeo.common.Progress;
+import io.lumeo.configuration.settings.CopySettings;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Outcome;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;

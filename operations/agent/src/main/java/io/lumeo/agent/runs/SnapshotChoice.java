@@ -2,7 +2,7 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.RunContext;
 import io.lumeo.alerts.Quantity;
-import io.lumeo.configuration.SnapshotSettings;
+import io.lumeo.configuration.settings.SnapshotSettings;
 import io.lumeo.policies.Admission;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.MinimumFree;
@@ -13,12 +13,12 @@ import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.policies.StoreSizing;
 import io.lumeo.storage.Capability;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

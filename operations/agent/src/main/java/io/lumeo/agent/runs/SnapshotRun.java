@@ -1,18 +1,18 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.Intent;
 import io.lumeo.agent.RunContext;
+import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.Intent;
+import io.lumeo.common.DeferredInterrupt;
+import io.lumeo.common.json.Records;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Capability;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.DeferredInterrupt;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -7,6 +7,7 @@ import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
+import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.policies.RunPlanner;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;

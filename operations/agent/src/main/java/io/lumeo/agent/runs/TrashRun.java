@@ -1,16 +1,16 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.RunContext;
-import io.lumeo.configuration.TrashSettings;
+import io.lumeo.agent.change.ActionResult;
+import io.lumeo.configuration.settings.TrashSettings;
 import io.lumeo.policies.SnapshotTags;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,15 +1,15 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.RunContext;
-import io.lumeo.configuration.TrimSettings;
+import io.lumeo.agent.change.ActionResult;
+import io.lumeo.configuration.settings.TrimSettings;
 import io.lumeo.storage.Capability;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.configuration.Selector;
+import io.lumeo.configuration.settings.Selector;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.OwnTags;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -81,7 +81,7 @@ public final class VolumeSelection {
                 && !volume.tags().contains(OwnTags.VERIFY));
   }
 
-  static SnapshotFacts facts(Volume snapshot) {
+  public static SnapshotFacts facts(Volume snapshot) {
     return facts(snapshot, false);
   }
 

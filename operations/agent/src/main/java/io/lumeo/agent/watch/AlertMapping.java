@@ -2,13 +2,13 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.alerts.AlertSettings;
-import io.lumeo.alerts.Observations;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rule.Step;
+import io.lumeo.alerts.metrics.Observations;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.HostSettings;
-import io.lumeo.configuration.MonitorSettings;
-import io.lumeo.configuration.Selector;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.settings.MonitorSettings;
+import io.lumeo.configuration.settings.Selector;
 import io.lumeo.problem.Severity;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;

@@ -10,7 +10,7 @@ import java.util.Map;
 
 /// Reads the kernel's I/O counters of each volume.
 @FunctionalInterface
-interface DiskCounterSource {
+public interface DiskCounterSource {
 
   /// The counters of the volumes and pools that are active, by uuid; of a system without block
   /// devices of the kernel, none.

@@ -1,5 +1,6 @@
 package io.lumeo.agent.watch;
 
+import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.alerts.Quantity;
 import io.lumeo.forecasts.Forecast;
 import io.lumeo.forecasts.Full;
@@ -19,7 +20,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Builds a pool's usage history and forecast for a report. Pure.
-final class GrowthReport {
+public final class GrowthReport {
   /// The most points in a chart; more are thinned out evenly.
   private static final int MOST_POINTS = 240;
 
@@ -95,7 +96,7 @@ final class GrowthReport {
     return ahead == null ? "not looked ahead" : ahead.confidence((double) size).text();
   }
 
-  static String basis(@Nullable Outlook ahead) {
+  public static String basis(@Nullable Outlook ahead) {
     return switch (ahead) {
       case Forecast forecast ->
           "A %s through %s; it was off by %s when it had to foresee what was known %s later."

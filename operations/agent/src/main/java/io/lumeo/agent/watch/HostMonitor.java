@@ -1,6 +1,7 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.PollResult;
+import io.lumeo.agent.forecast.Capacity;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.DiskRates;
 import io.lumeo.forecasts.Full;
@@ -9,10 +10,10 @@ import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Poll;
 import io.lumeo.forecasts.Sample;
 import io.lumeo.forecasts.SeriesKey;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Usage;
+import io.lumeo.storage.health.Health;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;

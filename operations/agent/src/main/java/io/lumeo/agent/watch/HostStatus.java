@@ -1,11 +1,12 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.forecasts.FastBurn;
+import io.lumeo.agent.forecast.Capacity;
 import io.lumeo.forecasts.Full;
 import io.lumeo.forecasts.Load;
 import io.lumeo.forecasts.Sample;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.trend.FastBurn;
 import io.lumeo.storage.Inventory;
 import java.time.Instant;
 import java.util.HashMap;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param burns how fast each of those fills now
 /// @param loads what volumes did in the last minutes, by uuid, oldest first
 /// @param problem why the kernel's counters could not be read, or empty
-record HostStatus(
+public record HostStatus(
     PollResult look,
     @Nullable Inventory inventory,
     Map<SeriesKey, List<Sample>> used,
@@ -63,11 +64,11 @@ record HostStatus(
     return burns;
   }
 
-  String host() {
+  public String host() {
     return look.host().name();
   }
 
-  boolean isReachable() {
+  public boolean isReachable() {
     return look instanceof PollResult.Seen;
   }
 }

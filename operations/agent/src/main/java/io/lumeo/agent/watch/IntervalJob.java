@@ -7,7 +7,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /// A job that runs at startup and then at a fixed interval. For one thread at a time.
-final class IntervalJob implements PeriodicJob {
+public final class IntervalJob implements PeriodicJob {
   private final String name;
   private final Duration every;
   private final Work work;
@@ -26,7 +26,7 @@ final class IntervalJob implements PeriodicJob {
   }
 
   /// Whether the interval has passed since `last`, there was no run yet, or the clock was set back.
-  static boolean isDue(@Nullable Instant last, Duration every, Instant now) {
+  public static boolean isDue(@Nullable Instant last, Duration every, Instant now) {
     return last == null || last.isAfter(now) || !last.plus(every).isAfter(now);
   }
 

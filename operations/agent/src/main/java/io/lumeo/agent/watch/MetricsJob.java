@@ -1,7 +1,7 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.PeriodicJob;
-import io.lumeo.alerts.MetricsPage;
+import io.lumeo.alerts.metrics.MetricsPage;
 import io.lumeo.configuration.Configuration;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.alerts.MetricsPage;
+import io.lumeo.alerts.metrics.MetricsPage;
 // request
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;

@@ -5,7 +5,7 @@ import io.lumeo.agent.InstrumentedCommands.Prefetch;
 import io.lumeo.agent.PollListener;
 import io.lumeo.agent.PollResult;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.HostSettings;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.forecasts.Samples;
 import java.util.Comparator;
 import java.util.List;
@@ -15,13 +15,13 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// Collects and stores the metrics of every host at each poll. Safe for use by several threads.
-final class Monitors implements PollListener {
+public final class Monitors implements PollListener {
 
   private final Samples samples;
   private final DiskCounterSource disks;
   private final Map<String, HostMonitor> hosts = new ConcurrentHashMap<>();
 
-  Monitors(Samples samples, DiskCounterSource disks) {
+  public Monitors(Samples samples, DiskCounterSource disks) {
     this.samples = samples;
     this.disks = disks;
   }
@@ -45,7 +45,7 @@ final class Monitors implements PollListener {
   }
 
   /// The status of each polled host, by name.
-  List<HostStatus> watched() {
+  public List<HostStatus> watched() {
     return hosts.values().stream()
         .map(HostMonitor::watched)
         .filter(Objects::nonNull)
@@ -53,7 +53,7 @@ final class Monitors implements PollListener {
         .toList();
   }
 
-  Optional<HostStatus> watched(String host) {
+  public Optional<HostStatus> watched(String host) {
     var monitor = hosts.get(host);
     return monitor == null ? Optional.empty() : Optional.ofNullable(monitor.watched());
   }

@@ -1,8 +1,9 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.TrimGain;
-import io.lumeo.alerts.Metric;
-import io.lumeo.alerts.Observation;
+import io.lumeo.agent.change.TrimGain;
+import io.lumeo.agent.forecast.ForecastRound;
+import io.lumeo.alerts.metrics.Metric;
+import io.lumeo.alerts.metrics.Observation;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;

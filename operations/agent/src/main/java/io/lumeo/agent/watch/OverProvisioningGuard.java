@@ -1,6 +1,7 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.AdmissionCheck;
+import io.lumeo.agent.change.AdmissionCheck;
+import io.lumeo.agent.forecast.GrowthTerms;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.Forecast;
 import io.lumeo.forecasts.Forecaster;
@@ -9,11 +10,11 @@ import io.lumeo.forecasts.OverProvisioning;
 import io.lumeo.forecasts.Samples;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.state.Database;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.plan.Change;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

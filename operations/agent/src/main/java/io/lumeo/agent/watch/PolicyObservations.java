@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import static io.lumeo.alerts.Observations.seconds;
+import static io.lumeo.alerts.metrics.Observations.seconds;
 
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunHistory;
@@ -8,18 +8,18 @@ import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.RetentionRun;
-import io.lumeo.alerts.Metric;
-import io.lumeo.alerts.Observation;
-import io.lumeo.alerts.Observations;
-import io.lumeo.configuration.CopySettings;
-import io.lumeo.configuration.HostSettings;
-import io.lumeo.configuration.PolicySettings;
+import io.lumeo.alerts.metrics.Metric;
+import io.lumeo.alerts.metrics.Observation;
+import io.lumeo.alerts.metrics.Observations;
+import io.lumeo.configuration.settings.CopySettings;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.OwnTags;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

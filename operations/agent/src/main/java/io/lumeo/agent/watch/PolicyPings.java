@@ -3,7 +3,7 @@ package io.lumeo.agent.watch;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
-import io.lumeo.alerts.Ping;
+import io.lumeo.alerts.channel.Ping;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;

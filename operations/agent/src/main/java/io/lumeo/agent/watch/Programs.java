@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.alerts.ProgramRunner;
+import io.lumeo.alerts.channel.ProgramRunner;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.Commands;

@@ -1,8 +1,8 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.configuration.ReportSettings;
+import io.lumeo.common.DurableFiles;
+import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.policies.RunKey;
-import io.lumeo.storage.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

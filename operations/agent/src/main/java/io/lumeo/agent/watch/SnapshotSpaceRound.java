@@ -3,8 +3,8 @@ package io.lumeo.agent.watch;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.SpaceCounts;
+import io.lumeo.common.Progress;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 
 /// Measures the exclusive space of snapshots and volumes four times a day. That can take minutes,
 /// so it runs on its own thread, one pool at a time.
-final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
+public final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
   private static final System.Logger LOG = System.getLogger(SnapshotSpaceRound.class.getName());
   private static final Duration EVERY = Duration.ofHours(6);
   private static final Duration SOON = Duration.ofMinutes(10);
@@ -31,7 +31,7 @@ final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
       Executors.newSingleThreadExecutor(Thread.ofVirtual().name("snapshot-space").factory());
   private final Map<String, Instant> begunAt = new HashMap<>();
 
-  SnapshotSpaceRound(Monitors monitors, Supplier<Path> state) {
+  public SnapshotSpaceRound(Monitors monitors, Supplier<Path> state) {
     this.state = state;
     this.monitors = monitors;
   }

@@ -1,10 +1,10 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.storage.Change;
 import io.lumeo.storage.ForwardingSystem;
-import io.lumeo.storage.Plan;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
 
 /// A system that puts nothing in the trash.
 final class FailingTrash extends ForwardingSystem {

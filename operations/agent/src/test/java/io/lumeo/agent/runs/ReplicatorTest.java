@@ -3,19 +3,19 @@ package io.lumeo.agent.runs;
 import static io.lumeo.agent.Workplace.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.PlanRecovery;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Workplace;
+import io.lumeo.agent.change.PlanRecovery;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.common.Progress;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.Extent;
-import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.MemorySystem;
 import io.lumeo.testing.MemorySystem.Mishap;
 import io.lumeo.testing.SeededTest;
@@ -369,7 +369,7 @@ class ReplicatorTest {
     }
     var completed =
         backup.applied().stream()
-            .map(io.lumeo.storage.Plan::change)
+            .map(io.lumeo.storage.plan.Plan::change)
             .filter(Change.CompleteCopy.class::isInstance)
             .toList();
     assertThat(completed).hasSizeGreaterThan(110).doesNotHaveDuplicates();

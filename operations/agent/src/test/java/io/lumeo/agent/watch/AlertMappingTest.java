@@ -3,13 +3,13 @@ package io.lumeo.agent.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.AlertSettings;
-import io.lumeo.alerts.Observations;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rule.Step;
 import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.metrics.Observations;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.Severity;
-import io.lumeo.storage.HostShell;
+import io.lumeo.storage.health.HostShell;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;

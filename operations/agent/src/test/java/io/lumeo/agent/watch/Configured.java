@@ -3,13 +3,13 @@ package io.lumeo.agent.watch;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ReadResult;
-import io.lumeo.configuration.SourceText;
+import io.lumeo.configuration.syntax.SourceText;
 import java.util.List;
 
 /// Configurations as people write them.
-final class Configured {
+public final class Configured {
   /// Two hosts, and no port for metrics.
-  static final String HOSTS =
+  public static final String HOSTS =
       """
       hosts:
         - {name: db1, kind: lvm}
@@ -27,7 +27,7 @@ final class Configured {
   }
 
   /// The two hosts, and what else is said.
-  static Configuration with(String yaml) {
+  public static Configuration with(String yaml) {
     return by(HOSTS + yaml);
   }
 }

@@ -2,7 +2,7 @@ package io.lumeo.agent.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.Delivery;
+import io.lumeo.alerts.channel.Delivery;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;

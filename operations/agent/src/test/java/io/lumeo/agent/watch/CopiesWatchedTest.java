@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Workplace;
-import io.lumeo.alerts.Observation;
+import io.lumeo.alerts.metrics.Observation;
+import io.lumeo.common.Progress;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.ProblemCode;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.MemorySystem;
 import java.io.IOException;
 import java.nio.file.Path;

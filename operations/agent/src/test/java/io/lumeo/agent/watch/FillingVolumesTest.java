@@ -2,10 +2,11 @@ package io.lumeo.agent.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.agent.forecast.HostForecast;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
 import io.lumeo.alerts.Evaluator;
-import io.lumeo.configuration.GrowthSettings;
+import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Sample;
 import io.lumeo.forecasts.Samples;

@@ -5,30 +5,30 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.LvmHosts;
 import io.lumeo.agent.PollResult;
 import io.lumeo.commands.Commands;
-import io.lumeo.configuration.HostSettings;
+import io.lumeo.common.Progress;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.problem.Problem;
-import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Capability;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.FileSystem;
-import io.lumeo.storage.Health;
-import io.lumeo.storage.Inspection;
-import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.CheckResult;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.UnfinishedPlan;
 import io.lumeo.testing.SampleTraits;
 import io.lumeo.testing.ScriptedCommands;
 import java.time.Duration;
@@ -43,36 +43,36 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Hosts as the agent shows them, with one group, one thin pool and what a test adds.
-final class Fleet {
-  static final long GIB = 1L << 30;
-  static final String GROUP = "vg-uuid";
-  static final String POOL = "pool-uuid";
+public final class Fleet {
+  public static final long GIB = 1L << 30;
+  public static final String GROUP = "vg-uuid";
+  public static final String POOL = "pool-uuid";
 
-  final String name;
+  public final String name;
   long groupGib = 200;
   long groupUsedGib = 120;
   final List<Problem> problems = new ArrayList<>();
-  long poolBytes = 100 * GIB;
-  long poolUsedBytes = 50 * GIB;
+  public long poolBytes = 100 * GIB;
+  public long poolUsedBytes = 50 * GIB;
   long metadataUsedBytes = GIB / 10;
   Health poolHealth = Health.ok();
   boolean isInventoryCheap;
-  Pool.@Nullable SelfExtension selfExtension;
-  final List<Volume> volumes = new ArrayList<>();
+  public Pool.@Nullable SelfExtension selfExtension;
+  public final List<Volume> volumes = new ArrayList<>();
 
   /// What its snapshots hold alone; null when that cannot be read.
-  @Nullable List<SnapshotSpace> spaces = List.of();
+  public @Nullable List<SnapshotSpace> spaces = List.of();
 
   Fleet(String name) {
     this.name = name;
   }
 
   /// A host with its thin pool `vg0/thin`, and nothing on it.
-  static Fleet host(String name) {
+  public static Fleet host(String name) {
     return new Fleet(name);
   }
 
-  Fleet with(Volume volume) {
+  public Fleet with(Volume volume) {
     volumes.add(volume);
     return this;
   }
@@ -82,12 +82,12 @@ final class Fleet {
     return this;
   }
 
-  static Volume thin(String name) {
+  public static Volume thin(String name) {
     return volume(name, POOL, Volume.Kind.THIN, 20 * GIB, new Usage(20 * GIB, 5 * GIB), null);
   }
 
   /// The same as a snapshot that a policy has made.
-  static Volume ofPolicy(Volume volume, String policy, String... moreTags) {
+  public static Volume ofPolicy(Volume volume, String policy, String... moreTags) {
     var tags =
         new TreeSet<>(SnapshotTags.of(new RunKey(policy, Instant.EPOCH), "x", new TreeSet<>()));
     tags.addAll(List.of(moreTags));
@@ -98,7 +98,7 @@ final class Fleet {
     return volume(name, GROUP, Volume.Kind.THICK, 10 * GIB, null, null);
   }
 
-  static Volume mounted(String name, long usedBytes) {
+  public static Volume mounted(String name, long usedBytes) {
     var volume = thick(name);
     return new Volume(
         volume.uuid(),
@@ -120,7 +120,7 @@ final class Fleet {
   }
 
   /// A classic snapshot with a store of 2 GiB.
-  static Volume snapshot(String name, String origin, Instant createdAt, long usedBytes) {
+  public static Volume snapshot(String name, String origin, Instant createdAt, long usedBytes) {
     return volume(
         name,
         GROUP,
@@ -130,7 +130,7 @@ final class Fleet {
         new Made(origin, createdAt));
   }
 
-  static Volume thinSnapshot(String name, String origin, Instant createdAt) {
+  public static Volume thinSnapshot(String name, String origin, Instant createdAt) {
     return volume(
         name,
         POOL,
@@ -168,7 +168,7 @@ final class Fleet {
         made == null ? EnumSet.noneOf(Capability.class) : EnumSet.of(Capability.TRASH));
   }
 
-  static Volume tagged(Volume volume, Set<String> tags) {
+  public static Volume tagged(Volume volume, Set<String> tags) {
     return new Volume(
         volume.uuid(),
         volume.name(),
@@ -188,7 +188,7 @@ final class Fleet {
         volume.capabilities());
   }
 
-  Inventory inventory(Instant at) {
+  public Inventory inventory(Instant at) {
     var group =
         new Pool(
             GROUP,
@@ -221,7 +221,7 @@ final class Fleet {
   }
 
   /// A look that finds the host as it is.
-  PollResult.Seen seen(Instant at) {
+  public PollResult.Seen seen(Instant at) {
     return seen(at, List.of());
   }
 

@@ -2,8 +2,8 @@ package io.lumeo.agent.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.MetricsPage;
-import io.lumeo.alerts.Observation;
+import io.lumeo.alerts.metrics.MetricsPage;
+import io.lumeo.alerts.metrics.Observation;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;

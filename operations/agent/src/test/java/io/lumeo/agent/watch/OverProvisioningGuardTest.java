@@ -2,8 +2,8 @@ package io.lumeo.agent.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.AdmissionCheck;
-import io.lumeo.storage.Change;
+import io.lumeo.agent.change.AdmissionCheck;
+import io.lumeo.storage.plan.Change;
 import io.lumeo.testing.SampleDataPool;
 import java.time.Instant;
 import java.util.Optional;

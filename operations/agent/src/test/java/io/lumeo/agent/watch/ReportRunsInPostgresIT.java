@@ -4,7 +4,7 @@ import io.lumeo.state.PostgresAddress;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.testing.Nightly;
-import io.lumeo.testing.PostgresServer;
+import io.lumeo.testing.rig.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -1,13 +1,13 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.AgentState;
-import io.lumeo.agent.ChangeRecorder;
-import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.TimeSource;
-import io.lumeo.alerts.Delivery;
+import io.lumeo.agent.change.ChangeRecorder;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.process.TimeSource;
+import io.lumeo.alerts.channel.Delivery;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.Redaction;

@@ -1,6 +1,6 @@
 package io.lumeo.service.audit;
 
-import io.lumeo.storage.Json;
+import io.lumeo.common.json.Json;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;

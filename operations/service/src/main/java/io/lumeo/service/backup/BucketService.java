@@ -1,17 +1,17 @@
 package io.lumeo.service.backup;
 
-import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.Intent;
-import io.lumeo.buckets.Bucket;
-import io.lumeo.buckets.BucketContents;
-import io.lumeo.buckets.BucketUrl;
-import io.lumeo.buckets.S3Store;
-import io.lumeo.buckets.StoredCopy;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.change.Intent;
+import io.lumeo.common.Progress;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.copies.buckets.Bucket;
+import io.lumeo.copies.buckets.BucketContents;
+import io.lumeo.copies.buckets.BucketUrl;
+import io.lumeo.copies.buckets.S3Store;
+import io.lumeo.copies.buckets.StoredCopy;
 import io.lumeo.service.Activity;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.LocalContext;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.LinkedHashMap;

@@ -3,7 +3,7 @@ package io.lumeo.service.backup;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotReport;
-import io.lumeo.storage.Address;
+import io.lumeo.storage.naming.Address;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,19 +1,19 @@
 package io.lumeo.service.backup;
 
+import io.lumeo.agent.migration.Migration;
+import io.lumeo.agent.migration.MigrationStatus;
+import io.lumeo.agent.migration.Migrator.Sides;
+import io.lumeo.agent.migration.Migrator.Target;
 import io.lumeo.agent.runs.CopyTarget;
-import io.lumeo.agent.runs.Migration;
-import io.lumeo.agent.runs.MigrationStatus;
-import io.lumeo.agent.runs.Migrator.Sides;
-import io.lumeo.agent.runs.Migrator.Target;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.HostSettings;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.config.PoolConfiguration;
 import io.lumeo.service.local.ConfiguredHosts;
 import io.lumeo.service.local.LocalContext;
-import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.naming.Address;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

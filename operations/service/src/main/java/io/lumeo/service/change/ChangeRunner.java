@@ -1,18 +1,18 @@
 package io.lumeo.service.change;
 
-import io.lumeo.agent.AdmissionCheck;
-import io.lumeo.agent.ChangeRequest;
-import io.lumeo.agent.ChangeResult;
+import io.lumeo.agent.change.AdmissionCheck;
+import io.lumeo.agent.change.ChangeRequest;
+import io.lumeo.agent.change.ChangeResult;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.OpenSystem;
 import io.lumeo.service.Requester;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.PlanView;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.PlanView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

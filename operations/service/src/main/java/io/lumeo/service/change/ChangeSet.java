@@ -1,7 +1,7 @@
 package io.lumeo.service.change;
 
 import io.lumeo.problem.Remedy;
-import io.lumeo.storage.Change;
+import io.lumeo.storage.plan.Change;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

@@ -1,14 +1,14 @@
 package io.lumeo.service.change;
 
-import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.watch.OverProvisioningGuard;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.mount.MountGuard;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.util.Optional;
 

@@ -1,9 +1,9 @@
 package io.lumeo.service.change;
 
+import io.lumeo.common.Progress;
+import io.lumeo.common.RetryWindow;
 import io.lumeo.service.Activity;
 import io.lumeo.service.Requester;
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.RetryWindow;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,14 +1,14 @@
 package io.lumeo.service.change;
 
-import io.lumeo.agent.ChangeResult;
+import io.lumeo.agent.change.ChangeResult;
+import io.lumeo.common.text.Words;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.local.LocalContext;
-import io.lumeo.storage.PlanView;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.UnfinishedPlan;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.plan.PlanView;
+import io.lumeo.storage.plan.UnfinishedPlan;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

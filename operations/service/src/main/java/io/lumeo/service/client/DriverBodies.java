@@ -1,7 +1,7 @@
 package io.lumeo.service.client;
 
-import io.lumeo.storage.Extent;
-import io.lumeo.storage.UnfinishedPlan;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.plan.UnfinishedPlan;
 import java.util.List;
 import java.util.Map;
 

@@ -1,7 +1,7 @@
 package io.lumeo.service.client;
 
+import io.lumeo.common.json.Records;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.time.Instant;

@@ -2,9 +2,9 @@ package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
-import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Records;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

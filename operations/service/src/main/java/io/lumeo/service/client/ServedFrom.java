@@ -1,7 +1,7 @@
 package io.lumeo.service.client;
 
 import io.lumeo.block.TrustedFolder;
-import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;

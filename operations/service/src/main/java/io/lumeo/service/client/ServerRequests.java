@@ -1,12 +1,12 @@
 package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.Progress;
+import io.lumeo.common.json.Json;
 import io.lumeo.http.HttpClient;
 import io.lumeo.http.ProgressLines;
 import io.lumeo.http.Secrets;
 import io.lumeo.nbd.SocketAddresses;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Progress;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;

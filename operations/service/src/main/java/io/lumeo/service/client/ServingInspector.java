@@ -3,13 +3,13 @@ package io.lumeo.service.client;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.OverlayDevice;
-import io.lumeo.nbd.PrivateServer;
+import io.lumeo.common.Progress;
+import io.lumeo.nbd.server.PrivateServer;
 import io.lumeo.pools.FileSystemInspector;
-import io.lumeo.storage.Inspection;
-import io.lumeo.storage.InspectionRequest;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.VolumeInspector;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeInspector;
 import java.io.IOException;
 import java.nio.file.Files;
 

@@ -1,11 +1,11 @@
 package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.common.json.Records;
 import io.lumeo.http.Role;
-import io.lumeo.s3.AccessKey;
-import io.lumeo.s3.AccessKeyView;
-import io.lumeo.s3.AccessKeys;
-import io.lumeo.storage.Records;
+import io.lumeo.s3.auth.AccessKey;
+import io.lumeo.s3.auth.AccessKeyView;
+import io.lumeo.s3.auth.AccessKeys;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;

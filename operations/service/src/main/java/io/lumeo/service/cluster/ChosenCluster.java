@@ -1,7 +1,7 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.Intent;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.change.Intent;
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.problem.Remedy;
@@ -10,10 +10,10 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.server.ServerContext;
-import io.lumeo.storage.Address;
-import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.NameResolver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;

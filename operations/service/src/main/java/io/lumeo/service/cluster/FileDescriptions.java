@@ -1,10 +1,10 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.cluster.protocol.FileVersion;
-import io.lumeo.cluster.protocol.FolderRule;
-import io.lumeo.cluster.protocol.Redundancy;
-import io.lumeo.storage.Units;
-import io.lumeo.storage.Words;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.cluster.protocol.files.Redundancy;
+import io.lumeo.common.text.Units;
+import io.lumeo.common.text.Words;
 import java.time.Duration;
 
 /// Describes files and rules in confirmations and results.

@@ -1,16 +1,16 @@
 package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.files.FileStore;
-import io.lumeo.cluster.protocol.FileQuery;
-import io.lumeo.cluster.protocol.FileQuery.Scope;
-import io.lumeo.cluster.protocol.FileVersion;
-import io.lumeo.cluster.protocol.FolderRule;
-import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileQuery.Scope;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.cluster.protocol.files.Precondition;
+import io.lumeo.common.Progress;
+import io.lumeo.common.text.Words;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.cluster.FileChanges.Agreed;
 import io.lumeo.service.cluster.FileService.Outcome;
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.files.FileStore;
-import io.lumeo.cluster.protocol.FilePage;
-import io.lumeo.cluster.protocol.FileQuery;
-import io.lumeo.cluster.protocol.FileVersion;
-import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.s3.Buckets;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;

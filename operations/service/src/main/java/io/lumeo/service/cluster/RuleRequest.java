@@ -1,6 +1,6 @@
 package io.lumeo.service.cluster;
 
-import io.lumeo.cluster.protocol.RuleEdit;
+import io.lumeo.cluster.protocol.files.RuleEdit;
 
 /// A request to change or remove the rule of a directory.
 ///

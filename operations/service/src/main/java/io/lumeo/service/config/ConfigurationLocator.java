@@ -2,13 +2,13 @@ package io.lumeo.service.config;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.HostSettings;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.local.ConfiguredHosts;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.service.local.SystemSelector;
-import io.lumeo.storage.Address;
-import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.NameResolver;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

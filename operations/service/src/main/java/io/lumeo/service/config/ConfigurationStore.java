@@ -5,7 +5,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.PolicyEditor;
-import io.lumeo.configuration.SourceText;
+import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.lumeo.service.config;
 
-import io.lumeo.agent.Signals;
+import io.lumeo.agent.process.Signals;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
@@ -10,12 +10,12 @@ import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationSource;
 import io.lumeo.configuration.PolicyEditor;
-import io.lumeo.configuration.SourceText;
+import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.state.Database;
-import io.lumeo.storage.ChangeLocks;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.plan.ChangeLocks;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;

@@ -2,10 +2,10 @@ package io.lumeo.service.config;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
+import io.lumeo.common.text.YamlWriter;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
-import io.lumeo.configuration.HostSettings;
-import io.lumeo.format.YamlWriter;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.PoolDirectories;
 import io.lumeo.service.local.ProcessEnvironment;

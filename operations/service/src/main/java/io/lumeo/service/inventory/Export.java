@@ -1,13 +1,13 @@
 package io.lumeo.service.inventory;
 
+import io.lumeo.common.text.Words;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.storage.Capability;
-import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.RbdAddress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.RbdAddress;
 import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;

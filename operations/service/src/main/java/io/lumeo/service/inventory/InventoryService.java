@@ -1,17 +1,17 @@
 package io.lumeo.service.inventory;
 
+import io.lumeo.common.json.Records;
+import io.lumeo.common.text.Words;
 import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.local.SystemSelector;
 import io.lumeo.service.pool.PoolService;
-import io.lumeo.storage.Address;
-import io.lumeo.storage.CommandTarget;
-import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.health.CommandTarget;
+import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.plan.IncompleteCopies;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,10 +1,10 @@
 package io.lumeo.service.inventory;
 
-import io.lumeo.storage.Health;
-import io.lumeo.storage.NameResolver;
+import io.lumeo.common.json.Records;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.naming.NameResolver;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

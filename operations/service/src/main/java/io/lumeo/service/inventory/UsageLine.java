@@ -1,9 +1,9 @@
 package io.lumeo.service.inventory;
 
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.health.Health;
 import org.jspecify.annotations.Nullable;
 
 /// How full one thing is, with its name.

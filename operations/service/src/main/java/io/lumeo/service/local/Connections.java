@@ -4,7 +4,7 @@ import io.lumeo.commands.Commands;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.commands.SshCommands;
 import io.lumeo.commands.helper.HelperCommands;
-import io.lumeo.configuration.HostSettings;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.storage.StorageFailure;
 import java.nio.file.Files;
 import java.nio.file.Path;

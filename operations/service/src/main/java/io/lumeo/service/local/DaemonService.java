@@ -1,7 +1,7 @@
 package io.lumeo.service.local;
 
-import io.lumeo.agent.AgentProcess;
 import io.lumeo.agent.Monitoring;
+import io.lumeo.agent.process.AgentProcess;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.commands.helper.HelperServer;

@@ -2,7 +2,7 @@ package io.lumeo.service.local;
 
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.service.HostResults;
 import io.lumeo.service.Requester;
 import io.lumeo.storage.StorageFailure;

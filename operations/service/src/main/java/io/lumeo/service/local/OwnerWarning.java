@@ -1,11 +1,11 @@
 package io.lumeo.service.local;
 
 import io.lumeo.block.TrustedFolder;
-import io.lumeo.storage.Inspection;
-import io.lumeo.storage.InspectionRequest;
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.VolumeInspector;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeInspector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;

@@ -2,7 +2,7 @@ package io.lumeo.service.local;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

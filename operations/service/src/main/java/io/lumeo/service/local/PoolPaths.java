@@ -1,7 +1,7 @@
 package io.lumeo.service.local;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.volume.PoolFiles;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package io.lumeo.service.local;
 
 import io.lumeo.agent.Agent;
-import io.lumeo.agent.Author;
-import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.change.Author;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.commands.SshCommands;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;

@@ -1,12 +1,12 @@
 package io.lumeo.service.local;
 
+import io.lumeo.common.Progress;
 import io.lumeo.storage.ForwardingSystem;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Plan;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
-import io.lumeo.storage.UnfinishedPlan;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 
 /// A decorator for another user's pool that refuses changes once its server has stopped. The caller

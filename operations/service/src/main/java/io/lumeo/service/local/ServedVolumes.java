@@ -1,14 +1,14 @@
 package io.lumeo.service.local;
 
 import io.lumeo.commands.Commands;
+import io.lumeo.common.Progress;
 import io.lumeo.lvm.DeviceInspection;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.storage.Inspection;
-import io.lumeo.storage.InspectionRequest;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.VolumeInspector;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeInspector;
 import java.nio.file.Path;
 
 /// Attaches NBD volumes as block devices of this host to inspect them.

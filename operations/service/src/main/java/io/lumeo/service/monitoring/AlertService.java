@@ -1,13 +1,13 @@
 package io.lumeo.service.monitoring;
 
 import io.lumeo.agent.watch.OnDemandMonitoring;
-import io.lumeo.alerts.Delivery;
 import io.lumeo.alerts.Notice;
+import io.lumeo.alerts.channel.Delivery;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.json.Records;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.LocalContext;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,13 +1,13 @@
 package io.lumeo.service.monitoring;
 
-import io.lumeo.agent.watch.ForecastView;
+import io.lumeo.agent.forecast.ForecastView;
+import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.watch.OnDemandMonitoring;
-import io.lumeo.agent.watch.UsageForecast;
 import io.lumeo.forecasts.Forecast;
 import io.lumeo.forecasts.Full;
 import io.lumeo.forecasts.Measure;
-import io.lumeo.forecasts.Method;
 import io.lumeo.forecasts.OverProvisioning;
+import io.lumeo.forecasts.trend.Method;
 import io.lumeo.problem.Remedy;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

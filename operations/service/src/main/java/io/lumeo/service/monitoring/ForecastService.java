@@ -1,10 +1,11 @@
 package io.lumeo.service.monitoring;
 
 import io.lumeo.agent.PollResult;
+import io.lumeo.agent.forecast.Scenario;
+import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.watch.Demand;
-import io.lumeo.agent.watch.Scenario;
-import io.lumeo.agent.watch.UsageForecast;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.Words;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.Crossing;
 import io.lumeo.forecasts.Purchase;
@@ -15,11 +16,10 @@ import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.local.LocatedSystem.Configured;
 import io.lumeo.state.Database;
-import io.lumeo.storage.Address;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.NameResolver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

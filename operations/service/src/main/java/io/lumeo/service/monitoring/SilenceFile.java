@@ -1,7 +1,7 @@
 package io.lumeo.service.monitoring;
 
-import io.lumeo.configuration.SourceText;
-import io.lumeo.format.YamlWriter;
+import io.lumeo.common.text.YamlWriter;
+import io.lumeo.configuration.syntax.SourceText;
 import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.lumeo.service.monitoring;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.watch.HostForecast;
+import io.lumeo.agent.forecast.HostForecast;
+import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.watch.OnDemandMonitoring;
-import io.lumeo.agent.watch.UsageForecast;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.state.Database;
-import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.naming.NameResolver;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

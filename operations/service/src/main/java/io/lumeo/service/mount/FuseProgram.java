@@ -1,6 +1,6 @@
 package io.lumeo.service.mount;
 
-import io.lumeo.storage.Json;
+import io.lumeo.common.json.Json;
 import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;

@@ -3,7 +3,7 @@ package io.lumeo.service.mount;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
-import io.lumeo.nbd.NbdClient;
+import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.local.PoolDirectories;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.lumeo.service.mount;
 
-import io.lumeo.agent.AdmissionCheck;
-import io.lumeo.storage.Change;
+import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

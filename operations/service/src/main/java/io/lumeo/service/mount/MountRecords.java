@@ -2,9 +2,9 @@ package io.lumeo.service.mount;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Records;
-import io.lumeo.thin.Volumes;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;

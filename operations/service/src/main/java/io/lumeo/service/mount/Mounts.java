@@ -4,11 +4,11 @@ import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
+import io.lumeo.common.RetryWindow;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.storage.FileSystem;
-import io.lumeo.storage.RetryWindow;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.lumeo.service.policy;
 
-import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.runs.GrowthExplanation;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.runs.ResolvedPolicy;

@@ -2,13 +2,13 @@ package io.lumeo.service.policy;
 
 import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
-import io.lumeo.configuration.Hook;
-import io.lumeo.configuration.PolicySettings;
-import io.lumeo.configuration.VerificationSettings;
+import io.lumeo.common.json.Records;
+import io.lumeo.common.text.Words;
+import io.lumeo.configuration.settings.Hook;
+import io.lumeo.configuration.settings.PolicySettings;
+import io.lumeo.configuration.settings.VerificationSettings;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.MinimumFree;
-import io.lumeo.storage.Records;
-import io.lumeo.storage.Words;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;

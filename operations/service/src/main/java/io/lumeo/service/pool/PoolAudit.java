@@ -1,16 +1,16 @@
 package io.lumeo.service.pool;
 
 import io.lumeo.agent.Agent;
-import io.lumeo.agent.PendingChange;
+import io.lumeo.agent.change.PendingChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.json.Records;
 import io.lumeo.service.audit.Difference;
 import io.lumeo.service.config.PoolConfiguration;
 import io.lumeo.service.local.LocalOperations;
 import io.lumeo.service.local.PoolRef;
 import io.lumeo.service.local.ProcessEnvironment;
-import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.lumeo.service.pool;
 
-import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.plan.Change;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

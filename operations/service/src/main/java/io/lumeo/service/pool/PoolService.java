@@ -1,18 +1,18 @@
 package io.lumeo.service.pool;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.Words;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
-import io.lumeo.storage.Address;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.function.Predicate;

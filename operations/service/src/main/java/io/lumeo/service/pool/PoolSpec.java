@@ -2,11 +2,11 @@ package io.lumeo.service.pool;
 
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.text.Words;
 import io.lumeo.pools.PoolOptionChanges;
-import io.lumeo.storage.Words;
-import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Volumes;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;

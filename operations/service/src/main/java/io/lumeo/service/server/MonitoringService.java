@@ -1,6 +1,6 @@
 package io.lumeo.service.server;
 
-import io.lumeo.agent.watch.ForecastView;
+import io.lumeo.agent.forecast.ForecastView;
 import io.lumeo.agent.watch.MadeReport;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertFix;
@@ -11,6 +11,7 @@ import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.Verification;
 import io.lumeo.block.StorageException;
+import io.lumeo.common.json.Records;
 import io.lumeo.forecasts.Bucket;
 import io.lumeo.forecasts.Forecast;
 import io.lumeo.forecasts.Measure;
@@ -22,7 +23,6 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.policy.PolicyRunService;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;

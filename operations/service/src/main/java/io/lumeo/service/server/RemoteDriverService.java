@@ -1,20 +1,20 @@
 package io.lumeo.service.server;
 
-import io.lumeo.agent.ChangeRequest;
 import io.lumeo.agent.Installation;
+import io.lumeo.agent.change.ChangeRequest;
+import io.lumeo.common.text.Words;
 import io.lumeo.service.Activity;
 import io.lumeo.service.client.DriverBodies.Details;
 import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
 import io.lumeo.service.client.DriverBodies.UnmodifiedExtents;
 import io.lumeo.service.client.InventoryPage;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.ForwardingSystem;
-import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Plan;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

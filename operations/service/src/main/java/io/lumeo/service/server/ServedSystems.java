@@ -1,17 +1,17 @@
 package io.lumeo.service.server;
 
-import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.SpaceCounts;
 import io.lumeo.agent.SpaceCounts.Count;
-import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.process.TimeSource;
 import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
-import io.lumeo.configuration.HostSettings;
+import io.lumeo.common.Progress;
+import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.client.DriverBodies;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.lumeo.service.snapshot;
 
+import io.lumeo.common.Progress;
 import io.lumeo.service.Activity;
 import io.lumeo.service.ProgressScope;
 import io.lumeo.service.Requester;
 import io.lumeo.service.StopSignal;
-import io.lumeo.storage.Progress;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

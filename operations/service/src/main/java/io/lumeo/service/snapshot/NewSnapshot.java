@@ -1,6 +1,6 @@
 package io.lumeo.service.snapshot;
 
-import io.lumeo.storage.Change.StoreSize;
+import io.lumeo.storage.plan.Change.StoreSize;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.lumeo.service.snapshot;
 
-import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.OperationResult;
@@ -9,12 +9,12 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.Workspace;
 import io.lumeo.service.change.Guards;
 import io.lumeo.service.volume.VolumeRef;
-import io.lumeo.storage.IncompleteCopies;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.IncompleteCopies;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -1,22 +1,22 @@
 package io.lumeo.service.snapshot;
 
-import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
+import io.lumeo.common.Progress;
+import io.lumeo.common.text.Words;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.Activity;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.volume.VolumeRef;
-import io.lumeo.storage.Address;
-import io.lumeo.storage.Inspection;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
-import io.lumeo.storage.Words;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.naming.Address;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

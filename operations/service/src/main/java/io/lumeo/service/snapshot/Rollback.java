@@ -1,6 +1,6 @@
 package io.lumeo.service.snapshot;
 
-import io.lumeo.storage.Address;
+import io.lumeo.storage.naming.Address;
 import org.jspecify.annotations.Nullable;
 
 /// A request to roll a volume back.

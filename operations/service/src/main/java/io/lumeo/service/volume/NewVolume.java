@@ -1,6 +1,6 @@
 package io.lumeo.service.volume;
 
-import io.lumeo.storage.Address;
+import io.lumeo.storage.naming.Address;
 import java.util.Collection;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package io.lumeo.service.volume;
 
-import io.lumeo.storage.Address;
-import io.lumeo.storage.NameResolver;
-import io.lumeo.storage.SnapshotSelector;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.SnapshotSelector;
 
 /// The address of a volume or snapshot, and which of the two it may name.
 public record VolumeRef(Address address, Kind kind) {

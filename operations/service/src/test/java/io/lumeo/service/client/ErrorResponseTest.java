@@ -2,10 +2,10 @@ package io.lumeo.service.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.common.json.Records;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.HttpProblem;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.Map;

@@ -3,9 +3,9 @@ package io.lumeo.service.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.SampleDataPool;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.nbd.NbdClient;
-import io.lumeo.storage.Inspection;
-import io.lumeo.storage.Inspection.Finding;
-import io.lumeo.storage.InspectionRequest;
-import io.lumeo.storage.Progress;
+import io.lumeo.common.Progress;
+import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.Inspection.Finding;
+import io.lumeo.storage.content.InspectionRequest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.UnixDomainSocketAddress;

@@ -3,7 +3,7 @@ package io.lumeo.service.inventory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.naming.NameResolver;
 import io.lumeo.testing.SampleDataPool;
 import org.junit.jupiter.api.Test;
 

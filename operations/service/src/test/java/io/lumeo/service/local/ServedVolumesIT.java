@@ -3,9 +3,9 @@ package io.lumeo.service.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.InspectionRequest;
-import io.lumeo.storage.Progress;
-import io.lumeo.storage.VolumeInspector;
+import io.lumeo.common.Progress;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.content.VolumeInspector;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

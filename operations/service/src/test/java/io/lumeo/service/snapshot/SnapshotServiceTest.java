@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.service.ServiceFixture;
-import io.lumeo.storage.Change;
-import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
 import org.junit.jupiter.api.Test;
 
 class SnapshotServiceTest extends ServiceFixture {

@@ -6,7 +6,7 @@ import io.lumeo.service.ServiceFixture;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.audit.AuditService;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.naming.OwnTags;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,0 +1,53 @@
+package io.lumeo.server.cluster;
+
+import io.lumeo.block.ExtentState;
+import io.lumeo.nbd.MetadataContext;
+import io.lumeo.thin.volume.Volumes;
+import java.io.IOException;
+
+/// The NBD metadata context `lumeo:since:OTHER`, which shows where a snapshot differs from another.
+/// Flag 1 means possibly changed, as in QEMU's dirty bitmaps; flag 2 beside it means reads as
+/// zeroes.
+public record ChangesSince(Volumes volumes, String snapshot, String since)
+    implements MetadataContext {
+  public static final String NAMESPACE = "lumeo:since:";
+  private static final int CHANGED = 1;
+  private static final int ZERO = 2;
+
+  @Override
+  public void tell(long offset, long lengthBytes, Visitor visitor) throws IOException {
+    long end = offset + lengthBytes;
+    var gaps = new Gaps(visitor, offset);
+    volumes.changes(
+        snapshot,
+        since,
+        offset,
+        (begin, length, state) ->
+            gaps.fillTo(Math.min(begin, end), 0)
+                && gaps.fillTo(
+                    Math.min(begin + length, end),
+                    state == ExtentState.HOLE ? CHANGED | ZERO : CHANGED)
+                && begin + length < end);
+    gaps.fillTo(end, 0);
+  }
+
+  /// Tells what lies between changes too.
+  private static final class Gaps {
+    private final Visitor visitor;
+    private long told;
+    private boolean wanted = true;
+
+    Gaps(Visitor visitor, long from) {
+      this.visitor = visitor;
+      this.told = from;
+    }
+
+    boolean fillTo(long position, int flags) throws IOException {
+      if (wanted && position > told) {
+        wanted = visitor.take(position - told, flags);
+        told = position;
+      }
+      return wanted;
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package io.lumeo.server.cluster;
+
+import io.lumeo.cli.Console;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.backup.BackupPlace;
+import io.lumeo.cluster.node.MasterExport;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.service.local.ProcessEnvironment;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo cluster export-master`: makes a backup from the directory of one stopped master.
+@Command(
+    footer = {
+      "",
+      "Use it when the masters were rolled back, or most have lost their directories:",
+      "  1. Stop all masters. Leave the datanodes and their disks as they are.",
+      "  2. On a master that has its directory, run this command as its user.",
+      "  3. On every master, move the directory raft out of its data_dir, and run",
+      "     'lumeo cluster restore-master PLACE -config FILE'.",
+      "  4. Start the masters and all datanodes, and run 'lumeo cluster restore'.",
+      "",
+      "The restore recovers newer data from the datanodes. If you have a backup that is newer than the master's directory, skip step 2 and restore that backup.",
+      "",
+      "If the other masters have lost their certificates too, give --single-master, do steps 3 and 4 with this master only, and then let the others join with empty directories and new tokens."
+    })
+public final class ClusterExportMasterCommand implements Callable<Integer> {
+  private final ProcessEnvironment environment;
+  private final Console console;
+
+  @Parameters(
+      paramLabel = "PLACE",
+      description =
+          "A directory or s3://BUCKET/PREFIX for the archive, apart from regular backups.")
+  private String target = "";
+
+  @Option(
+      names = {"-config", "--config"},
+      paramLabel = "FILE",
+      required = true,
+      description = "The configuration of the master.")
+  private Path file = Path.of("");
+
+  @Option(
+      names = "--single-master",
+      description = "Make this master the only member after the restore.")
+  private boolean singleMaster;
+
+  public ClusterExportMasterCommand(ProcessEnvironment environment, Console console) {
+    this.environment = environment;
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var saved = MasterExport.read(NodeConfiguration.read(file, Peer.Role.MASTER), singleMaster);
+    try (var place = BackupPlace.of(target, environment.environment())) {
+      console.print(place.write(saved).path() + "\n");
+    }
+    return ExitCode.OK.code();
+  }
+}

@@ -1,0 +1,52 @@
+package io.lumeo.server.cluster;
+
+import io.lumeo.cli.Console;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.node.ClusterFolder;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo cluster join`: gets an administrator's credentials on another machine.
+@Command(footer = {"", "It reads a token of 'lumeo cluster token admin' from standard input."})
+public final class ClusterJoinCommand implements Callable<Integer> {
+  private final Console console;
+
+  @Parameters(
+      paramLabel = "DIR",
+      description = "Gets the credentials; other commands take it as --dir or $LUMEO_DIR.")
+  private Path directory = Path.of("");
+
+  @Option(
+      names = "--masters",
+      paramLabel = "ADDRESS",
+      split = ",",
+      required = true,
+      description = "HOST:PORT of the masters.")
+  private List<String> masters = new ArrayList<>();
+
+  @Option(
+      names = "--name",
+      paramLabel = "NAME",
+      description = "Whose certificate it is (default: admin).")
+  private String name = "admin";
+
+  public ClusterJoinCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var token = JoinToken.parse(Objects.requireNonNullElse(console.in().readLine(), ""));
+    var uuid = new ClusterFolder(directory).join(token, name, masters);
+    console.print("%s manages the cluster %s now\n".formatted(directory, uuid));
+    return ExitCode.OK.code();
+  }
+}

@@ -1,0 +1,71 @@
+package io.lumeo.server.cluster;
+
+import io.lumeo.cli.Console;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.node.RevertedDisks;
+import io.lumeo.cluster.node.RevertedDisks.Decision;
+import io.lumeo.cluster.protocol.Peer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// `lumeo cluster resolve-disks`: decides about the disks of a stopped datanode that were put back
+/// to an earlier time.
+@Command(footer = {"", "It changes only disks that the datanode has refused, and deletes nothing."})
+public final class ClusterResolveDisksCommand implements Callable<Integer> {
+  private static final class Choice {
+    @Option(
+        names = "--accept",
+        required = true,
+        description = "Serve them as they are, old bytes too: if nothing newer is left.")
+    boolean accept;
+
+    @Option(
+        names = "--set-aside",
+        required = true,
+        description = "Keep their files apart, and let repair fill them from other datanodes.")
+    boolean setAside;
+
+    Decision decision() {
+      return accept && !setAside ? Decision.ACCEPT : Decision.SET_ASIDE;
+    }
+  }
+
+  private final Console console;
+
+  @Option(
+      names = {"-config", "--config"},
+      paramLabel = "FILE",
+      required = true,
+      description = "The configuration of the datanode.")
+  private Path file = Path.of("");
+
+  @ArgGroup(multiplicity = "1")
+  private Choice choice = new Choice();
+
+  public ClusterResolveDisksCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var node = NodeConfiguration.read(file, Peer.Role.DATANODE);
+    var resolved = RevertedDisks.resolve(node, choice.decision());
+    for (var disk : resolved) {
+      console.print(
+          disk.keptIn() == null
+              ? "%s is accepted as it is\n".formatted(disk.disk())
+              : "%s is empty now; delete %s when the cluster is whole\n"
+                  .formatted(disk.disk(), disk.keptIn()));
+    }
+    console.print(
+        resolved.isEmpty()
+            ? "%s has found no disk that was put back; nothing is changed\n".formatted(node.id())
+            : "start %s\n".formatted(node.id()));
+    return ExitCode.OK.code();
+  }
+}

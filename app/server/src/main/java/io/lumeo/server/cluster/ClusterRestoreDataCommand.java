@@ -1,0 +1,63 @@
+package io.lumeo.server.cluster;
+
+import io.lumeo.cli.Console;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.ProgressBar;
+import io.lumeo.cluster.backup.BackupPlace;
+import io.lumeo.cluster.node.DatanodeRestore;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.service.local.ProcessEnvironment;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo cluster restore-data`: fills the disks of a stopped datanode from a backup.
+@Command(
+    footer = {
+      "",
+      "While other replicas are left, repair does the same by itself. Nothing newer on the datanode"
+          + " is replaced, and it can be repeated after an interruption."
+    })
+public final class ClusterRestoreDataCommand implements Callable<Integer> {
+  private final ProcessEnvironment environment;
+  private final Console console;
+
+  @Parameters(
+      paramLabel = "BACKUP",
+      description =
+          "A backup of the data, or a folder or s3://BUCKET/PREFIX of which the latest is taken.")
+  private String backup = "";
+
+  @Option(
+      names = {"-config", "--config"},
+      paramLabel = "FILE",
+      required = true,
+      description = "The configuration of the datanode.")
+  private Path file = Path.of("");
+
+  @Option(names = "--all", description = "Every extent, not only those that this datanode had.")
+  private boolean all;
+
+  public ClusterRestoreDataCommand(ProcessEnvironment environment, Console console) {
+    this.environment = environment;
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var node = NodeConfiguration.read(file, Peer.Role.DATANODE);
+    DatanodeRestore.Result result;
+    try (var place = BackupPlace.of(backup, environment.environment());
+        var bar = new ProgressBar(console.err(), console.interactive())) {
+      result = DatanodeRestore.run(place.data(), node, all, bar);
+    }
+    console.print(
+        "%d replicas are restored to %s from %s, and %d were there; start it\n"
+            .formatted(result.restored(), node.id(), result.backup(), result.kept()));
+    return ExitCode.OK.code();
+  }
+}

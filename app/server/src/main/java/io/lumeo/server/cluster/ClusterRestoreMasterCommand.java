@@ -1,0 +1,58 @@
+package io.lumeo.server.cluster;
+
+import io.lumeo.cli.Console;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.backup.BackupPlace;
+import io.lumeo.cluster.node.MasterUnpacking;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.service.local.ProcessEnvironment;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo cluster restore-master`: unpacks a backup in the `data_dir` of a stopped master.
+@Command(
+    footer = {
+      "",
+      "Stop all masters, move the folder raft of each away, run this for each as its user, and"
+          + " start them. It deletes no state."
+    })
+public final class ClusterRestoreMasterCommand implements Callable<Integer> {
+  private final ProcessEnvironment environment;
+  private final Console console;
+
+  @Parameters(
+      paramLabel = "BACKUP",
+      description =
+          "A backup of either kind, or a folder or s3://BUCKET/PREFIX of which the latest is taken.")
+  private String backup = "";
+
+  @Option(
+      names = {"-config", "--config"},
+      paramLabel = "FILE",
+      required = true,
+      description = "The configuration of the master.")
+  private Path file = Path.of("");
+
+  public ClusterRestoreMasterCommand(ProcessEnvironment environment, Console console) {
+    this.environment = environment;
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var node = NodeConfiguration.read(file, Peer.Role.MASTER);
+    try (var place = BackupPlace.of(backup, environment.environment())) {
+      var saved = place.metadata();
+      MasterUnpacking.run(saved, node);
+      console.print(
+          "%s will begin with the state of %s; start it when all masters have that\n"
+              .formatted(node.id(), saved.description().takenAt()));
+    }
+    return ExitCode.OK.code();
+  }
+}

@@ -1,0 +1,188 @@
+package io.lumeo.server.cluster;
+
+import io.lumeo.agent.process.HeapWatch;
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.Console;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.FolderLock;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.node.Ports;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
+import io.lumeo.server.LogFile;
+import io.lumeo.server.Operations;
+import io.lumeo.server.Server;
+import io.lumeo.server.ServerOptions;
+import io.lumeo.service.StopSignal;
+import io.lumeo.service.config.ConfigurationFile;
+import io.lumeo.service.local.ProcessEnvironment;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo cluster up`: a whole cluster on this machine, as child processes, with the console and
+/// the agent in this one.
+@Command(
+    footer = {
+      "",
+      "It is for trying and testing: all replicas are on one disk. Ctrl-C and SIGTERM stop all of"
+          + " it cleanly; started again it goes on."
+    })
+public final class ClusterUpCommand implements Callable<Integer> {
+  private static final String LOOPBACK = "127.0.0.1";
+  private static final int CONSOLE_PORT = 9000;
+  private static final int CONSOLE_PORTS = 100;
+  private static final AdminRequest.ListVolumes LIST =
+      new AdminRequest.ListVolumes(null, 100, false);
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
+
+  private final ProcessEnvironment environment;
+  private final Console console;
+  private final StopSignal stop;
+
+  @Parameters(
+      paramLabel = "DIR",
+      arity = "0..1",
+      description = "The cluster's folder (default: ./lumeo-cluster).")
+  private Path directory = Path.of("lumeo-cluster");
+
+  @Option(
+      names = "--rest",
+      paramLabel = "ADDRESS",
+      description = "Where the console and REST listen (default: a free port from 9000 on).")
+  private @Nullable String rest;
+
+  @Option(
+      names = "--address",
+      paramLabel = "IP",
+      description = "Where the nodes of a new cluster listen (default: " + LOOPBACK + ").")
+  private String address = LOOPBACK;
+
+  @Option(
+      names = "--restart-after",
+      paramLabel = "TIME",
+      description = "How long a node that has ended stays away (default: 20s).")
+  private Duration restartAfter = Duration.ofSeconds(20);
+
+  public ClusterUpCommand(ProcessEnvironment environment, Console console, StopSignal stop) {
+    this.environment = environment;
+    this.console = console;
+    this.stop = stop;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var folder = new ClusterFolder(directory);
+    try (var _ = FolderLock.take(folder.path());
+        var log = LogFile.begin(directory)) {
+      boolean isNew = !folder.isFounded();
+      var cluster =
+          isNew
+              ? LocalCluster.create(folder, new LocalCluster.Shape(3, 4, 2, address)).withS3()
+              : LocalCluster.open(folder);
+      log.open();
+      stop.arm();
+      try (var nodes = new NodeProcesses(cluster, console, restartAfter)) {
+        nodes.startAll();
+        serve(cluster, nodes, isNew);
+        console.print("stopping: gateways, then datanodes, then masters\n");
+      }
+    }
+    console.print("stopped\n");
+    return ExitCode.OK.code();
+  }
+
+  /// Returns when it is asked to stop.
+  private void serve(LocalCluster cluster, NodeProcesses nodes, boolean isNew) throws IOException {
+    var file = cluster.folder().configuration();
+    var configuration = new ConfigurationFile(file).read();
+    Operations.Opening operations =
+        pool -> Optional.of(Operations.open(file, configuration, environment, pool));
+    try (var server = Server.start(cluster.folder().path(), restAddress(cluster), operations);
+        var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {
+      if (!awaitReady(cluster, nodes)) {
+        return;
+      }
+      var volume = firstVolume(cluster);
+      server.warnings().forEach(console::warn);
+      console.print(
+          new ClusterBanner(cluster, nodes, server, directory, console.command())
+              .text(isNew, volume, restartAfter));
+      nodes.supervise();
+      server.begin();
+      stop.await();
+    }
+  }
+
+  /// False if it was asked to stop meanwhile.
+  private boolean awaitReady(LocalCluster cluster, NodeProcesses nodes) throws IOException {
+    try {
+      cluster.awaitReady(START_TIMEOUT, () -> !stop.isAsked() && nodes.allRun());
+      return true;
+    } catch (StorageException.Failed notReady) {
+      if (stop.isAsked()) {
+        return false;
+      }
+      nodes.requireAllRun();
+      throw notReady;
+    }
+  }
+
+  /// The first volume has a replica beside the first gateway, which reads from that one.
+  private static Optional<String> firstVolume(LocalCluster cluster) throws IOException {
+    try (var admin = AdminClient.open(cluster.folder().credentials())) {
+      if (ask(admin, LIST).sequence() == 0) { // also if the first start was interrupted
+        var uuid = UUID.randomUUID().toString();
+        var options =
+            new VolumeChange.Options(3, 1, false, cluster.node("gateway-1").host(), false);
+        var create =
+            new VolumeChange.Create(
+                uuid,
+                ServerOptions.FIRST_VOLUME,
+                ServerOptions.FIRST_VOLUME_BYTES,
+                options,
+                new TreeSet<>());
+        ask(admin, new AdminRequest.Submit(uuid, create));
+      }
+      return ask(admin, LIST).volumes().stream()
+          .filter(volume -> !volume.snapshot() && !volume.trashed())
+          .min(Comparator.comparing(VolumeInfo::createdAt))
+          .map(VolumeInfo::name);
+    }
+  }
+
+  private static <R extends Record> R ask(AdminClient admin, AdminRequest<R> request)
+      throws IOException {
+    return admin.call(request, Duration.ofSeconds(15), START_TIMEOUT);
+  }
+
+  /// The nodes may not have taken their ports yet.
+  private InetSocketAddress restAddress(LocalCluster cluster) throws StorageException {
+    if (rest != null) {
+      var wanted = ServerOptions.address(rest);
+      ServerOptions.requireLoopback("REST", wanted);
+      return wanted;
+    }
+    int free =
+        IntStream.range(CONSOLE_PORT, CONSOLE_PORT + CONSOLE_PORTS)
+            .filter(port -> cluster.nodes().stream().noneMatch(node -> node.port() == port))
+            .filter(port -> Ports.isFree(LOOPBACK, port))
+            .findFirst()
+            .orElse(0);
+    return ServerOptions.address(LOOPBACK + ":" + free);
+  }
+}

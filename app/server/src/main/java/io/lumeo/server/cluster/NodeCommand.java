@@ -1,0 +1,102 @@
+package io.lumeo.server.cluster;
+
+import io.lumeo.agent.process.Signals;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.node.RestartingNode;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.common.json.Records;
+import io.lumeo.service.StopSignal;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// `lumeo cluster master`, `datanode` and `gateway`: one node in the foreground.
+@Command(
+    footer = {
+      "",
+      "SIGTERM and Ctrl-C stop it cleanly. SIGUSR1 has it open its log file again, after rotation."
+    })
+public final class NodeCommand implements Callable<Integer> {
+  /// Set by `lumeo cluster up`, whose end closes the standard input of its children.
+  static final String SUPERVISED = "LUMEO_SUPERVISED";
+
+  private static final System.Logger LOG = System.getLogger(NodeCommand.class.getName());
+
+  private final Peer.Role role;
+  private final StopSignal stop;
+
+  @Option(
+      names = {"-config", "--config"},
+      paramLabel = "FILE",
+      required = true,
+      description = "The node's configuration, in JSON or YAML.")
+  private Path file = Path.of("");
+
+  public NodeCommand(Peer.Role role, StopSignal stop) {
+    this.role = role;
+    this.stop = stop;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var configuration = NodeConfiguration.read(file, role);
+    nameProcess();
+    if (System.getenv(SUPERVISED) != null) {
+      Thread.ofPlatform().daemon().name("supervisor").start(NodeCommand::stopAtEndOfInput);
+    }
+    try (var log = NodeLog.begin(configuration)) {
+      Signals.on("USR1", log::reopen);
+      try (var _ = RestartingNode.start(configuration, NodeCommand::die)) {
+        stop.arm();
+        stop.await();
+        LOG.log(Level.INFO, "stopping");
+      } catch (IOException e) {
+        log.toFile("fatal", String.valueOf(e.getMessage()));
+        throw e;
+      }
+      LOG.log(Level.INFO, "stopped");
+    }
+    return ExitCode.OK.code();
+  }
+
+  /// What `ps` shows and `killall` looks for.
+  private void nameProcess() {
+    var name =
+        switch (role) {
+          case MASTER -> "cluster-master";
+          case GATEWAY -> "cluster-gateway";
+          case DATANODE, ADMIN, ANONYMOUS -> Records.word(role);
+        };
+    try {
+      Files.writeString(Path.of("/proc/self/comm"), name, StandardOpenOption.WRITE);
+    } catch (IOException e) {
+      LOG.log(Level.WARNING, "the process keeps the name 'java': {0}", e.getMessage());
+    }
+  }
+
+  private static void stopAtEndOfInput() {
+    try {
+      System.in.transferTo(OutputStream.nullOutputStream());
+    } catch (IOException e) {
+      LOG.log(Level.WARNING, "the pipe from the supervisor has broken: {0}", e.getMessage());
+    }
+    System.exit(ExitCode.OK.code());
+  }
+
+  /// No clean stop, which would act on a state that is not to be trusted. The cluster is made to
+  /// survive a crash.
+  private static void die(Throwable failure) {
+    try {
+      LOG.log(Level.ERROR, "fatal: " + failure.getMessage(), failure);
+    } finally {
+      Runtime.getRuntime().halt(ExitCode.UNEXPECTED.code());
+    }
+  }
+}

@@ -1,0 +1,108 @@
+package io.lumeo.server.cluster;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.Console;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.node.LocalDatanode;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.common.text.Words;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// `lumeo cluster verify`, which `datanode-verify` is a thin name for: the check of the datanodes
+/// of this machine, for cron.
+@Command(
+    footer = {
+      "",
+      "The exit code is 14 for damage, also if it has been mended meanwhile, and else 15 if a datanode could not be checked. After Ctrl-C the scrub goes on; 'lumeo cluster scrub --stop' ends it."
+    })
+public final class VerifyCommand implements Callable<Integer> {
+  private static final Path CONFIGURATIONS = Path.of("/etc/lumeofs");
+  private static final Duration BETWEEN_REPORTS = Duration.ofSeconds(10);
+
+  private final Console console;
+  private long toldNanos = System.nanoTime();
+
+  @Option(
+      names = {"-config", "--config"},
+      paramLabel = "FILE",
+      description =
+          "A datanode's configuration (default: each datanode*.yaml and datanode*.json in /etc/lumeofs).")
+  private List<Path> files = new ArrayList<>();
+
+  @Option(
+      names = {"-checksum", "--checksum"},
+      description =
+          "Read all data and prove every checksum. Without it, only known damage is told.")
+  private boolean checksum;
+
+  public VerifyCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    boolean damaged = false;
+    boolean unchecked = false;
+    for (var file : files.isEmpty() ? installed() : files) {
+      var configuration = NodeConfiguration.read(file, Peer.Role.DATANODE);
+      try (var datanode = new LocalDatanode(configuration)) {
+        damaged |= !isSound(configuration.id(), datanode);
+      } catch (ClusterException e) {
+        unchecked = true;
+        console.warn("%s is not checked: %s".formatted(configuration.id(), e.getMessage()));
+      }
+    }
+    return (damaged ? ExitCode.DAMAGED : unchecked ? ExitCode.UNREACHABLE : ExitCode.OK).code();
+  }
+
+  private boolean isSound(String node, LocalDatanode datanode) throws IOException {
+    var damage = new ArrayList<String>();
+    var sound = "no damage is known";
+    if (checksum) {
+      var scrub = datanode.scrub(bytes -> tell(node, bytes));
+      sound = "no damage in " + Words.bytes(scrub.checkedBytes());
+      if (scrub.damagedBlocks() > 0) {
+        damage.add("damaged blocks found: " + scrub.damagedBlocks());
+      }
+    }
+    damage.addAll(datanode.knownDamage());
+    console.print(
+        damage.isEmpty()
+            ? "%s: %s\n".formatted(node, sound)
+            : "%s: %s; the cluster mends from other replicas, see 'lumeo cluster status'\n"
+                .formatted(node, String.join("; ", damage)));
+    return damage.isEmpty();
+  }
+
+  private void tell(String node, long checkedBytes) {
+    if (System.nanoTime() - toldNanos > BETWEEN_REPORTS.toNanos()) {
+      toldNanos = System.nanoTime();
+      console.print("%s: %s checked so far\n".formatted(node, Words.roughBytes(checkedBytes)));
+    }
+  }
+
+  private static List<Path> installed() throws IOException {
+    var found = new TreeSet<Path>();
+    if (Files.isDirectory(CONFIGURATIONS)) {
+      try (var files = Files.newDirectoryStream(CONFIGURATIONS, "datanode*.{yaml,json}")) {
+        files.forEach(found::add);
+      }
+    }
+    if (found.isEmpty()) {
+      throw new StorageException.NotFound(
+          "%s has no configuration of a datanode; name one with -config".formatted(CONFIGURATIONS));
+    }
+    return List.copyOf(found);
+  }
+}

@@ -1,0 +1,111 @@
+package io.lumeo.common.json;
+
+import java.lang.reflect.Constructor;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Cached reflection data of a record class. The JDK makes new accessors whenever it is asked,
+/// which takes longer than all the rest of writing a long list.
+///
+/// @param typeName its name in lower case with hyphens, if it implements a sealed interface
+/// @param components by name, in the order of their declaration
+/// @param inOrder the same as a list
+record RecordType(
+    Optional<String> typeName,
+    Map<String, Component> components,
+    List<Component> inOrder,
+    Constructor<?> constructor) {
+
+  private static final ClassValue<RecordType> CACHE =
+      new ClassValue<>() {
+        @Override
+        protected RecordType computeValue(Class<?> type) {
+          return inspect(type);
+        }
+      };
+
+  /// @param label what messages call it: `field 'tags'`
+  record Component(
+      RecordComponent declaration, String name, Type type, Method accessor, String label) {
+    @Nullable Object of(Record item) {
+      try {
+        return accessor.invoke(item);
+      } catch (ReflectiveOperationException e) {
+        throw new IllegalStateException(accessor + " cannot be called", e);
+      }
+    }
+  }
+
+  static RecordType of(Class<?> type) {
+    return CACHE.get(type);
+  }
+
+  /// Calls the canonical constructor.
+  ///
+  /// @throws IllegalArgumentException if it refuses the arguments
+  Object construct(@Nullable Object[] arguments) {
+    try {
+      return constructor.newInstance(arguments);
+    } catch (InvocationTargetException e) {
+      if (e.getCause() instanceof IllegalArgumentException refused) {
+        throw refused;
+      }
+      throw new IllegalStateException(constructor + " failed", e.getCause());
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(constructor + " cannot be called", e);
+    }
+  }
+
+  private static RecordType inspect(Class<?> type) {
+    if (!type.isRecord()) {
+      throw new IllegalStateException(type + " is not a record");
+    }
+    var declared = type.getRecordComponents();
+    var components = new LinkedHashMap<String, Component>();
+    var parameters = new Class<?>[declared.length];
+    for (int i = 0; i < declared.length; i++) {
+      var accessor = declared[i].getAccessor();
+      accessor.setAccessible(true); // the steps of a driver are package-private
+      var name = declared[i].getName();
+      components.put(
+          name,
+          new Component(
+              declared[i], name, declared[i].getGenericType(), accessor, "field '" + name + "'"));
+      parameters[i] = declared[i].getType();
+    }
+    var typeName = typeName(type);
+    if (typeName.isPresent() && components.containsKey(Records.TYPE)) {
+      throw new IllegalStateException(type + " is a subtype, so no component may be called 'type'");
+    }
+    try {
+      var constructor = type.getDeclaredConstructor(parameters);
+      constructor.setAccessible(true);
+      return new RecordType(
+          typeName,
+          Collections.unmodifiableMap(components),
+          List.copyOf(components.values()),
+          constructor);
+    } catch (NoSuchMethodException e) {
+      throw new IllegalStateException(type + " has no canonical constructor", e);
+    }
+  }
+
+  private static Optional<String> typeName(Class<?> type) {
+    for (var implemented : type.getInterfaces()) {
+      if (implemented.isSealed()) {
+        return Optional.of(
+            type.getSimpleName().replaceAll("(?<=[a-z])(?=[A-Z])", "-").toLowerCase(Locale.ROOT));
+      }
+    }
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,182 @@
+package io.lumeo.common.json;
+
+import java.lang.reflect.RecordComponent;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The object mapper: binds records to and from the trees of [Json], by reflection. Journals,
+/// stored state, API bodies and command output all use it, so a new record needs no mapping code.
+///
+/// | Java | JSON |
+/// | --- | --- |
+/// | record | an object with a field for each component |
+/// | record of a sealed interface | the same, with `"type": "extend-volume"` first |
+/// | enum | its [#word] |
+/// | `Instant`, `LocalDate`, `Duration` | ISO 8601 text |
+/// | `Path` | text |
+/// | `List`, `Set`, `SortedSet` | an array |
+/// | `Map`, `SortedMap`, with string keys | an object |
+/// | `@Nullable`, `Optional` | the value or null |
+///
+/// Unknown fields are refused by name: a mistyped option that is quietly ignored is how volumes get
+/// the wrong size. Input never names a class: `type` only selects among the permitted subtypes.
+/// Thread-safe.
+public final class Records {
+  /// The field that says which subtype of a sealed interface an object is.
+  public static final String TYPE = "type";
+
+  private static final Instant EARLIEST = Instant.parse("0001-01-01T00:00:00Z");
+  private static final Instant LATEST = Instant.parse("9999-12-31T00:00:00Z");
+
+  private Records() {}
+
+  /// The tree of a value.
+  public static @Nullable Object toTree(@Nullable Object value) {
+    return switch (value) {
+      case null -> null;
+      case String _, Number _, Boolean _ -> value;
+      case Record item -> fields(item);
+      case Map<?, ?> map -> {
+        var tree = new LinkedHashMap<String, @Nullable Object>();
+        map.forEach((name, item) -> tree.put(name.toString(), toTree(item)));
+        yield tree;
+      }
+      case Collection<?> items ->
+          items.isEmpty() ? List.of() : items.stream().map(Records::toTree).toList();
+      case Optional<?> optional -> optional.isPresent() ? toTree(optional.get()) : null;
+      case Enum<?> constant -> word(constant);
+      case Instant instant -> instant.toString();
+      case LocalDate _, Duration _, Path _ -> value.toString();
+      default -> value;
+    };
+  }
+
+  /// The tree of a record, as a map that the caller may change.
+  public static Map<String, @Nullable Object> fields(Record item) {
+    var type = RecordType.of(item.getClass());
+    var tree = new LinkedHashMap<String, @Nullable Object>();
+    type.typeName().ifPresent(name -> tree.put(TYPE, name));
+    type.components().forEach((name, component) -> tree.put(name, toTree(component.of(item))));
+    return tree;
+  }
+
+  /// Binds what a client sent to a record or a sealed interface. Fields that [#mayBeLeftOut] become
+  /// null or empty.
+  ///
+  /// @throws InvalidJson naming the field that is missing, unknown or of the wrong type
+  public static <T> T fromTree(@Nullable Object tree, Class<T> type) throws InvalidJson {
+    return type.cast(RecordReader.LENIENT.object(tree, type));
+  }
+
+  /// The same for an array.
+  public static <T> List<T> listFromTree(@Nullable Object tree, Class<T> type) throws InvalidJson {
+    if (!(tree instanceof List<?> items)) {
+      throw new InvalidJson("a JSON array is wanted, not " + RecordReader.kind(tree));
+    }
+    var list = new ArrayList<T>(items.size());
+    for (var item : items) {
+      list.add(fromTree(item, type));
+    }
+    return list;
+  }
+
+  /// Binds what Lumeo itself has stored. Every field must be there: a journal that has lost a list
+  /// of preconditions is damaged, and must not be read as having none.
+  public static <T> T fromStoredTree(@Nullable Object tree, Class<T> type) throws InvalidJson {
+    return type.cast(new RecordReader(true, Object.class).object(tree, type));
+  }
+
+  /// Creates a record from a value for each of its components.
+  ///
+  /// @throws IllegalArgumentException if a value is of another type, or the record refuses it
+  public static <T extends Record> T create(
+      Class<T> type, Function<RecordComponent, @Nullable Object> values) {
+    var shape = RecordType.of(type);
+    return type.cast(
+        shape.construct(
+            shape.components().values().stream()
+                .map(part -> values.apply(part.declaration()))
+                .toArray()));
+  }
+
+  /// A copy of a record with another value for one component.
+  public static <T extends Record> T with(T item, String component, Object value) {
+    return with(item, Map.of(component, value));
+  }
+
+  /// The same for several components, by their names.
+  public static <T extends Record> T with(T item, Map<String, Object> changes) {
+    var type = RecordType.of(item.getClass());
+    if (!type.components().keySet().containsAll(changes.keySet())) {
+      throw new AssertionError("%s has not all of %s".formatted(item.getClass(), changes.keySet()));
+    }
+    var arguments = new ArrayList<@Nullable Object>();
+    type.components()
+        .forEach((name, old) ->
+            arguments.add(changes.containsKey(name) ? changes.get(name) : old.of(item)));
+    @SuppressWarnings("unchecked") // made by the constructor of its own class
+    var copy = (T) type.construct(arguments.toArray());
+    return copy;
+  }
+
+  /// How an enum constant is written everywhere: `OUT_OF_DATA_SPACE` is `out-of-data-space`.
+  public static String word(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /// Parses an instant. Years of more than four digits are refused: they can neither be stored nor
+  /// calculated with.
+  ///
+  /// @param name what has this text, for the message: `field 'until'`
+  public static Instant instant(String name, String text) throws InvalidJson {
+    try {
+      var instant = Instant.parse(text);
+      if (!instant.isBefore(EARLIEST) && !instant.isAfter(LATEST)) {
+        return instant;
+      }
+    } catch (DateTimeException _) {
+      // It is refused with the same words.
+    }
+    throw new InvalidJson(
+        "%s is not a time such as 2026-01-31T12:00:00Z: '%s'".formatted(name, text));
+  }
+
+  // For those who describe the JSON, such as OpenAPI
+
+  /// The records that a sealed interface permits, also through sealed interfaces below it.
+  public static List<Class<?>> subtypes(Class<?> sealed) {
+    var records = new ArrayList<Class<?>>();
+    for (var permitted : sealed.getPermittedSubclasses()) {
+      records.addAll(permitted.isSealed() ? subtypes(permitted) : List.of(permitted));
+    }
+    return records;
+  }
+
+  /// The value of [#TYPE] for a record; empty if it implements no sealed interface.
+  public static Optional<String> typeName(Class<?> record) {
+    return RecordType.of(record).typeName();
+  }
+
+  /// Whether the field may be null in JSON.
+  public static boolean isNullable(RecordComponent component) {
+    return component.getType() == Optional.class
+        || component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+  }
+
+  /// Whether a client may leave the field out.
+  public static boolean mayBeLeftOut(RecordComponent component) {
+    return isNullable(component) || Collection.class.isAssignableFrom(component.getType());
+  }
+}

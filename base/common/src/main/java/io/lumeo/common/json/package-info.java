@@ -1,0 +1,2 @@
+/// JSON, and its mapping to records.
+package io.lumeo.common.json;

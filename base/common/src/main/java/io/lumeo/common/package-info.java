@@ -1,0 +1,2 @@
+/// Progress, retries, durable files, digests and identifiers.
+package io.lumeo.common;

@@ -1,0 +1,52 @@
+package io.lumeo.common.text;
+
+import java.util.Collection;
+import java.util.Locale;
+import java.util.Optional;
+
+/// Suggests corrections for mistyped words.
+public final class Suggestions {
+  private Suggestions() {}
+
+  /// The closest of `known` to `word`, if any is near enough.
+  public static Optional<String> meant(String word, Collection<String> known) {
+    var limit = Math.max(1, word.length() / 3);
+    var best = Optional.<String>empty();
+    var folded = fold(word);
+    for (var candidate : known) {
+      var other = fold(candidate);
+      if (Math.abs(folded.length() - other.length()) > limit) {
+        continue; // the distance is at least that, and a long word would take long to measure
+      }
+      var distance = distance(folded, other);
+      if (distance <= limit) {
+        limit = distance - 1;
+        best = Optional.of(candidate);
+      }
+    }
+    return best;
+  }
+
+  /// Case and the ways to join words are what people get wrong most often, and cost nothing.
+  private static String fold(String word) {
+    return word.toLowerCase(Locale.ROOT).replaceAll("[-_ ]", "");
+  }
+
+  /// Levenshtein's.
+  private static int distance(String a, String b) {
+    var row = new int[b.length() + 1];
+    for (int j = 0; j <= b.length(); j++) {
+      row[j] = j;
+    }
+    for (int i = 1; i <= a.length(); i++) {
+      var diagonal = row[0];
+      row[0] = i;
+      for (int j = 1; j <= b.length(); j++) {
+        var replace = diagonal + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
+        diagonal = row[j];
+        row[j] = Math.min(replace, Math.min(row[j], row[j - 1]) + 1);
+      }
+    }
+    return row[b.length()];
+  }
+}

@@ -1,0 +1,30 @@
+package io.lumeo.common.text;
+
+import java.util.regex.Pattern;
+
+/// Finds the credentials of URLs in any text, so that no message, record or log repeats them. Safe
+/// for use by several threads.
+public final class UrlCredentials {
+  /// Up to the last `@`: people do not escape their passwords. The lengths keep the search linear.
+  private static final Pattern PASSWORD =
+      Pattern.compile("(://[^\\s/:\\[]{0,256}:)(?!\\d{1,5}/)\\S{1,1024}@");
+
+  /// In HTTP a user without a password is a token.
+  private static final Pattern TOKEN = Pattern.compile("(?i)(https?://)[^\\s/:@]{1,1024}@");
+
+  private static final Pattern PARAMETER =
+      Pattern.compile(
+          "(?i)([?&][\\w-]{0,32}(?:password|passwd|secret|token|key|sig|signature)=)[^\\s&'\"]+");
+
+  private UrlCredentials() {}
+
+  /// The text with `***` for passwords, tokens and secret query parameters.
+  public static String masked(String text) {
+    if (!text.contains("://")) {
+      return text;
+    }
+    var masked = PASSWORD.matcher(text).replaceAll("$1***@");
+    masked = TOKEN.matcher(masked).replaceAll("$1***@");
+    return PARAMETER.matcher(masked).replaceAll("$1***");
+  }
+}

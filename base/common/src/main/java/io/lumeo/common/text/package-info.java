@@ -1,0 +1,2 @@
+/// Units, text for people, and YAML output.
+package io.lumeo.common.text;

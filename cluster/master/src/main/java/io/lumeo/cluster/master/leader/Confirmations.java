@@ -1,0 +1,138 @@
+package io.lumeo.cluster.master.leader;
+
+import io.lumeo.cluster.master.Master;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.ReplicatedLog.Member;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+/// Confirms that this master still leads, as Raft's ReadIndex does: by a round trip to a majority,
+/// without the log, a disk or a clock. All who ask during one round share the next.
+///
+/// A follower forgets its leader before it votes in a later term. So if a majority names this
+/// master after a read has arrived, no other had been elected by then. Times only decide whom to
+/// ask, and when to give a round up for an entry in the log, which proves the same.
+final class Confirmations {
+  /// Only a leader answers it, at once. A follower of any version refuses, and names its leader.
+  private static final AdminRequest.ListEnrolled QUESTION = new AdminRequest.ListEnrolled(-1);
+
+  private static final Duration PATIENCE = Duration.ofMillis(100);
+  private static final Duration BETWEEN_ASKING_ALL = Duration.ofSeconds(5);
+
+  private final Term term;
+  private final String node;
+  private List<CompletableFuture<Done>> waiting = new ArrayList<>();
+  private boolean asking;
+
+  /// The followers that made the majority when all were last asked. For a while, only they are.
+  private List<Member> quickest = List.of();
+
+  private long allAskedNanos;
+
+  Confirmations(Term term) {
+    this.term = term;
+    this.node = term.log().status().self();
+  }
+
+  /// Succeeds if no other master had been elected before this call. May never complete.
+  CompletableFuture<Done> add() {
+    var result = new CompletableFuture<Done>();
+    waiting.add(result);
+    askNext();
+    return result;
+  }
+
+  private void askNext() {
+    if (asking || waiting.isEmpty()) {
+      return;
+    }
+    var round = new Round(waiting, term.log().voters());
+    waiting = new ArrayList<>();
+    asking = true;
+    round.begin();
+  }
+
+  private final class Round {
+    private final List<CompletableFuture<Done>> readers;
+    private final List<Member> voters;
+    private final List<Member> agreed = new ArrayList<>();
+    private int unanswered;
+    private boolean ended;
+
+    Round(List<CompletableFuture<Done>> readers, List<Member> voters) {
+      this.readers = readers;
+      this.voters = voters;
+    }
+
+    void begin() {
+      var self = voters.stream().filter(voter -> voter.node().equals(node)).findAny();
+      if (self.isEmpty() || voters.size() == 1) {
+        end(self.isPresent());
+        return;
+      }
+      var asked = followers();
+      unanswered = asked.size();
+      for (var follower : asked) {
+        term.when(
+            term.call(follower.address(), QUESTION, PATIENCE),
+            _ -> answered(), // it believes that it leads
+            refusal -> {
+              if (isSame(refusal, Master.redirection(follower.node(), self.get().address()))) {
+                agreed.add(follower);
+              }
+              answered();
+            });
+      }
+    }
+
+    private List<Member> followers() {
+      if (quickest.isEmpty()
+          || !voters.containsAll(quickest)
+          || term.hasPassed(BETWEEN_ASKING_ALL, allAskedNanos)) {
+        allAskedNanos = term.nanos();
+        return voters.stream().filter(voter -> !voter.node().equals(node)).toList();
+      }
+      return quickest;
+    }
+
+    private void answered() {
+      unanswered--;
+      boolean majority = 1 + agreed.size() > voters.size() / 2;
+      if (!ended && (majority || unanswered == 0)) {
+        quickest = majority ? List.copyOf(agreed) : List.of();
+        end(majority);
+      }
+    }
+
+    /// The last voice is this master's own. No commit index is waited for: a change is told to
+    /// nobody before its leader has applied it, and one that leads has applied all of earlier
+    /// terms.
+    private void end(boolean majority) {
+      ended = true;
+      if (majority && term.log().leadingTerm() != 0 && term.log().voters().equals(voters)) {
+        succeed();
+      } else {
+        term.when(
+            term.log().confirmLeadership(),
+            _ -> succeed(),
+            failure -> readers.forEach(reader -> reader.completeExceptionally(failure)));
+      }
+      asking = false;
+      askNext();
+    }
+
+    private void succeed() {
+      readers.forEach(reader -> reader.complete(Done.DONE));
+    }
+  }
+
+  /// Calls go by address, so it takes the words to tell that the right follower has answered.
+  private static boolean isSame(ClusterException one, ClusterException other) {
+    return one.code() == other.code() && Objects.equals(one.getMessage(), other.getMessage());
+  }
+}

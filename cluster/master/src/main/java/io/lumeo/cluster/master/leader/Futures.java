@@ -1,0 +1,57 @@
+package io.lumeo.cluster.master.leader;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Done;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/// Combinators for futures that fail with a [ClusterException]. Any other failure is a bug, and
+/// passes through them to whoever ends the chain with [EventLoop#when].
+public final class Futures {
+  private Futures() {}
+
+  public static CompletableFuture<Done> done() {
+    return completedFuture(Done.DONE);
+  }
+
+  /// Goes on with `handler` if `future` fails.
+  public static <T> CompletableFuture<T> recover(
+      CompletableFuture<T> future, Function<ClusterException, CompletableFuture<T>> handler) {
+    return future.exceptionallyCompose(thrown -> handler.apply(ClusterException.of(thrown)));
+  }
+
+  /// Runs `action` however `future` ends.
+  public static <T> CompletableFuture<T> andFinally(CompletableFuture<T> future, Runnable action) {
+    return future.whenComplete((_, _) -> action.run());
+  }
+
+  /// Ends when all have, and fails if one has.
+  public static CompletableFuture<Done> all(List<? extends CompletableFuture<?>> futures) {
+    return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
+        .thenApply(_ -> Done.DONE);
+  }
+
+  /// Does something for each node at once, and gives the failures by node.
+  public static CompletableFuture<Map<String, ClusterException>> failures(
+      Collection<String> nodes, Function<String, CompletableFuture<?>> action) {
+    var failures = new TreeMap<String, ClusterException>();
+    var calls = new ArrayList<CompletableFuture<Done>>();
+    for (var node : nodes) {
+      calls.add(
+          recover(
+              action.apply(node).thenApply(_ -> Done.DONE),
+              failure -> {
+                failures.put(node, failure);
+                return done();
+              }));
+    }
+    return all(calls).thenApply(_ -> failures);
+  }
+}

@@ -1,0 +1,2 @@
+/// A leader's term, its proposals, and the requests of operators.
+package io.lumeo.cluster.master.leader;

@@ -1,0 +1,53 @@
+package io.lumeo.cluster.master.membership;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.TreeMap;
+
+/// A set of extent ids, at about a bit each where they lie close together.
+final class Pids {
+  private static final int CHUNK = 4096;
+
+  private final TreeMap<Long, BitSet> chunks = new TreeMap<>();
+
+  void add(long pid) {
+    chunks.computeIfAbsent(pid / CHUNK, _ -> new BitSet()).set(bit(pid));
+  }
+
+  void remove(long pid) {
+    chunks.computeIfPresent(
+        pid / CHUNK,
+        (_, chunk) -> {
+          chunk.clear(bit(pid));
+          return chunk.isEmpty() ? null : chunk;
+        });
+  }
+
+  boolean contains(long pid) {
+    var chunk = chunks.get(pid / CHUNK);
+    return chunk != null && chunk.get(bit(pid));
+  }
+
+  /// The next ones, ascending.
+  List<Long> after(long pid, int limit) {
+    var found = new ArrayList<Long>();
+    for (var chunk : chunks.tailMap(pid / CHUNK).entrySet()) {
+      long base = chunk.getKey() * CHUNK;
+      var bits = chunk.getValue();
+      for (int bit = bits.nextSetBit((int) Math.max(0, pid + 1 - base));
+          bit >= 0;
+          bit = bits.nextSetBit(bit + 1)) {
+        if (found.size() == limit) {
+          return found;
+        }
+        found.add(base + bit);
+      }
+    }
+    return found;
+  }
+
+  private static int bit(long pid) {
+    return (int) (pid % CHUNK);
+  }
+}

@@ -1,0 +1,165 @@
+package io.lumeo.cluster.master.repair;
+
+import io.lumeo.cluster.master.leader.Futures;
+import io.lumeo.cluster.master.leader.Scans;
+import io.lumeo.cluster.master.leader.Term;
+import io.lumeo.cluster.master.membership.Inventories;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.metadata.Move;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Moves replicas from full datanodes to empty ones, one family of extents at a time and only while
+/// repair is idle, until [ClusterState#nextMove] finds no more. In the same way, but unasked, it
+/// spreads replicas that are too close together. It also keeps the operator's settings for repair.
+public final class Rebalancer {
+  private static final Logger LOG = System.getLogger(Rebalancer.class.getName());
+
+  private final Term term;
+  private final ClusterState state;
+  private final Relocations relocations;
+  private final RepairScheduler repair;
+  private final Inventories inventories;
+  private final Scans scans;
+  private final Crowding crowding;
+  private CompletableFuture<Done> setting = Futures.done();
+  private boolean moving;
+  private @Nullable Setback setback;
+
+  public Rebalancer(
+      Term term,
+      Relocations relocations,
+      RepairScheduler repair,
+      Inventories inventories,
+      Scans scans) {
+    this.term = term;
+    this.state = term.state();
+    this.relocations = relocations;
+    this.repair = repair;
+    this.inventories = inventories;
+    this.scans = scans;
+    this.crowding = new Crowding(term);
+    term.every(term.timings().heartbeat(), this::moveNext);
+  }
+
+  public CompletableFuture<Done> setRunning(boolean running) {
+    return set(() -> new Command.SetRepair(running, state.repairBytesPerSecond()));
+  }
+
+  public CompletableFuture<Done> setLimit(long bytesPerSecond) {
+    return set(() -> new Command.SetRepair(state.rebalancing(), bytesPerSecond));
+  }
+
+  /// See [Crowding].
+  public int crowdedExtents() {
+    return crowding.extents();
+  }
+
+  /// Why it waits, if it does.
+  public Stream<String> waits() {
+    if (!state.rebalancing() || moving) {
+      return Stream.of();
+    }
+    return repair.isIdle()
+        ? Optional.ofNullable(setback).map(Setback::reason).stream()
+        : Stream.of("the rebalance waits until repair has finished");
+  }
+
+  /// In turn, because each command carries both settings.
+  private CompletableFuture<Done> set(Supplier<Command> command) {
+    setting =
+        Futures.recover(setting, _ -> Futures.done()).thenCompose(_ -> term.commit(command.get()));
+    return setting;
+  }
+
+  private void moveNext() {
+    if (moving
+        || !setting.isDone()
+        || !repair.isIdle()
+        || (setback != null && setback.pauses(term))) {
+      return;
+    }
+    if (state.rebalancing()) {
+      state
+          .nextMove()
+          .ifPresentOrElse(move -> begin(move, "rebalance", state::rebalancing), this::finish);
+    } else {
+      crowding.nextMove().ifPresent(move -> begin(move, "spread", () -> true));
+    }
+  }
+
+  private void finish() {
+    LOG.log(Level.INFO, "the rebalance is finished");
+    setback = null;
+    term.background(setRunning(false));
+  }
+
+  private void begin(Move move, String purpose, BooleanSupplier wanted) {
+    moving = true;
+    term.when(
+        relocations.claim(move.pids(), () -> make(move, purpose, wanted)),
+        _ -> {
+          moving = false;
+          setback = null;
+          crowding.made(move);
+          term.after(Duration.ZERO, this::moveNext);
+        },
+        failure -> {
+          moving = false;
+          setback = Setback.of(term.nanos(), move.to(), failure, null);
+        });
+  }
+
+  /// The next move must be chosen on what this one has left, so it ends with the source's report.
+  private CompletableFuture<Done> make(Move move, String purpose, BooleanSupplier wanted) {
+    var first = state.extent(move.pids().getFirst()).orElseThrow();
+    if (first.generation() == 0) {
+      return moveReservation(first, move.from());
+    }
+    var steps = Futures.done();
+    for (long pid : move.pids()) {
+      steps = steps.thenCompose(_ -> relocations.copy(pid, move.to(), purpose, wanted));
+    }
+    for (long pid : move.pids()) {
+      steps = steps.thenCompose(_ -> relocations.drop(pid, move.from()));
+    }
+    return steps
+        .thenCompose(_ -> {
+          var garbage =
+              move.pids().stream().filter(pid -> !state.isWanted(pid, move.from())).toList();
+          var request = new DatanodeRequest.Delete(state.lastDecision(), garbage);
+          return term.ask(move.from(), request, term.timings().down());
+        })
+        .thenCompose(_ -> inventories.refresh());
+  }
+
+  /// Gives the place up, and the scan takes the best other. They are proposed together, so that as
+  /// a rule nothing comes between them and takes the room.
+  private CompletableFuture<Done> moveReservation(Extent extent, String from) {
+    var dropped = term.commit(new Command.DropReplica(extent.pid(), extent.version(), from, false));
+    return Futures.all(List.of(dropped, scans.scan()))
+        .thenCompose(_ ->
+            state
+                    .extent(extent.pid())
+                    .filter(it -> !it.thin() && it.located().size() < it.replicas())
+                    .isEmpty()
+                ? Futures.done()
+                : ClusterException.failure(
+                    Code.BUSY,
+                    "no further datanode has room; add a disk or a datanode, or delete volumes"));
+  }
+}

@@ -1,0 +1,77 @@
+package io.lumeo.cluster.master.repair;
+
+import io.lumeo.cluster.master.leader.Futures;
+import io.lumeo.cluster.master.leader.Submissions;
+import io.lumeo.cluster.master.leader.Term;
+import io.lumeo.cluster.master.lease.Inspection;
+import io.lumeo.cluster.master.membership.FailureDetector;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.problem.RemedyAction;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Lets an operator go on with a volume that has lost all replicas of some extents.
+public final class Salvages {
+  private static final int MAX_LISTED = 10_000;
+
+  private final Term term;
+  private final ClusterState state;
+  private final FailureDetector detector;
+  private final Mending mending;
+  private final Submissions submissions;
+
+  public Salvages(Term term, FailureDetector detector, Mending mending, Submissions submissions) {
+    this.term = term;
+    this.state = term.state();
+    this.detector = detector;
+    this.mending = mending;
+    this.submissions = submissions;
+  }
+
+  public AdminRequest.Extents list(String uuid) {
+    return new AdminRequest.Extents(
+        state.unreadableExtents(uuid, mending.lostExtents()).stream().limit(MAX_LISTED).toList());
+  }
+
+  public CompletableFuture<Done> salvage(AdminRequest.Salvage request) {
+    if (request.pids().size() > AdminRequest.Salvage.MOST_PIDS) {
+      return ClusterException.failure(
+          Code.INVALID,
+          "at most %d extents are salvaged at once; do it in parts"
+              .formatted(AdminRequest.Salvage.MOST_PIDS));
+    }
+    var command = new Command.Salvage(request.volume(), request.pids(), request.discard());
+    return submissions.whenUnused(
+        request.volume(),
+        () ->
+            Futures.all(
+                    request.pids().stream()
+                        .flatMap(pid -> state.extent(pid).stream())
+                        .map(this::requireGone)
+                        .toList())
+                .thenCompose(_ -> term.commit(command)));
+  }
+
+  /// Asked anew: a disk may have come back while the operator made up their mind.
+  private CompletableFuture<Done> requireGone(Extent extent) {
+    return Inspection.of(term, extent, up(extent))
+        .thenCompose(found ->
+            found.nodes(Inspection.Verdict.LOST).containsAll(up(extent))
+                ? Futures.done()
+                : ClusterException.failure(
+                    Code.REFUSED,
+                    "extent %d may have a replica on %s, so it is not given up"
+                        .formatted(extent.pid(), String.join(" or ", up(extent))),
+                    RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}")));
+  }
+
+  private List<String> up(Extent extent) {
+    return extent.current().stream().filter(detector::isUp).toList();
+  }
+}

@@ -1,0 +1,54 @@
+package io.lumeo.cluster.master.repair;
+
+import io.lumeo.cluster.master.leader.Term;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// A copy or drop that has failed, and is left alone for a moment.
+///
+/// @param reason for people; null if it only lost a race
+/// @param avoid the targets that have failed, and are tried again only when no other is left
+record Setback(long nanos, @Nullable String reason, Set<String> avoid) {
+  private static final Logger LOG = System.getLogger(Setback.class.getName());
+
+  /// A target is avoided from its second failure on: the first is often that of a source.
+  static Setback of(long nanos, String node, ClusterException failure, @Nullable Setback before) {
+    var avoid = new TreeSet<>(before == null ? Set.of() : before.avoid());
+    var code = failure.code();
+    if (code == Code.STALE || code == Code.NOT_LEADER) {
+      return new Setback(nanos, null, avoid);
+    }
+    if (before != null || code == Code.NO_SPACE) {
+      avoid.add(node);
+    }
+    if (code == Code.BUSY) {
+      return new Setback(nanos, failure.getMessage(), avoid);
+    }
+    // Silence is for the failure detector to tell.
+    LOG.log(
+        code == Code.UNREACHABLE ? Level.DEBUG : Level.WARNING,
+        () -> "error in copying to datanode " + node + ": " + failure.getMessage());
+    var reason =
+        switch (code) {
+          case NO_SPACE -> "datanode %s is full; delete snapshots, or add a disk or a datanode";
+          case DAMAGED ->
+              "datanode %s finds a block damaged in every replica; overwrite it or restore the volume";
+          default -> "copying to datanode %s fails; check its log and its network";
+        };
+    return new Setback(nanos, reason.formatted(node), avoid);
+  }
+
+  boolean pauses(Term term) {
+    return !term.hasPassed(
+        reason == null ? term.timings().heartbeat() : term.timings().replica(), nanos);
+  }
+
+  Setback forgiven() {
+    return new Setback(nanos, reason, Set.of());
+  }
+}

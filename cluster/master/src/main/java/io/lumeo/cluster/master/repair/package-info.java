@@ -1,0 +1,2 @@
+/// Repair, rebalancing and erasure coding of extents.
+package io.lumeo.cluster.master.repair;

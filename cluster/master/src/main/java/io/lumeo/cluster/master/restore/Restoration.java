@@ -1,0 +1,235 @@
+package io.lumeo.cluster.master.restore;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.master.MetadataBackup;
+import io.lumeo.cluster.master.leader.Administration;
+import io.lumeo.cluster.master.leader.Futures;
+import io.lumeo.cluster.master.leader.Office;
+import io.lumeo.cluster.master.leader.Term;
+import io.lumeo.cluster.master.membership.DuplicateDetector;
+import io.lumeo.cluster.metadata.Census;
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import io.lumeo.cluster.protocol.status.RestoreReport;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.RemedyAction;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Restores the masters' state from a backup. It asks every datanode what it holds, has the two
+/// [settled][Settlement], and loads the result through the log. Until then the state is blank and
+/// nothing is served or deleted, so a leader that takes over just begins again.
+public final class Restoration implements Office {
+  private static final Logger LOG = System.getLogger(Restoration.class.getName());
+
+  /// Fits an entry of the log in Base64.
+  private static final int PART_BYTES = 40 << 10;
+
+  private static final int PAGE = 1000;
+
+  private record Listing(
+      DatanodeStatus status, DatanodeRequest.Highest highest, List<ReplicaReport> replicas) {}
+
+  private final Term term;
+  private final DuplicateDetector duplicates;
+  private final @Nullable MetadataBackup backup;
+
+  /// The incarnation of each datanode that has sent a heartbeat.
+  private final Map<String, Long> seen = new TreeMap<>();
+
+  private final Map<String, Listing> listings = new TreeMap<>();
+  private final Set<String> asking = new TreeSet<>();
+  private final Set<String> without = new TreeSet<>();
+  private long lastArrivalNanos;
+  private boolean loading;
+  private @Nullable String lastFailure;
+
+  /// @param backup null on a master that was not given the one that the others restore
+  public Restoration(Term term, @Nullable MetadataBackup backup) {
+    this.term = term;
+    this.backup = backup;
+    duplicates = new DuplicateDetector(term);
+    lastArrivalNanos = term.nanos();
+    LOG.log(Level.WARNING, "the masters are being restored from a backup");
+    term.every(term.timings().heartbeat(), this::goOn);
+  }
+
+  @Override
+  public Term term() {
+    return term;
+  }
+
+  @Override
+  public double heartbeatFailureRatio() {
+    return 0;
+  }
+
+  /// Tokens are made, because after the loss of the authority the datanodes must join again.
+  @Override
+  public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
+    return switch (request) {
+      case MasterRequest.Heartbeat beat ->
+          duplicates.check(beat.status()).thenCompose(_ -> heartbeat(beat.status()));
+      case AdminRequest.Restore(var leftOut) -> report(leftOut);
+      case AdminRequest.AddToken token -> Administration.addToken(term, token);
+      default ->
+          ClusterException.failure(
+              Code.BUSY,
+              "the masters are being restored from a backup",
+              RemedyAction.SHOW_RESTORE.of().withInstruction("{command} tells how far that is"));
+    };
+  }
+
+  private CompletableFuture<MasterRequest.Members> heartbeat(DatanodeStatus status) {
+    var node = status.node();
+    if (!Objects.equals(seen.put(node, status.incarnation()), status.incarnation())) {
+      lastArrivalNanos = term.nanos();
+    }
+    if (!isListed(node) && asking.add(node)) {
+      term.background(
+          Futures.andFinally(
+              list(status).thenAccept(listing -> listings.put(node, listing)),
+              () -> asking.remove(node)));
+    }
+    return completedFuture(
+        new MasterRequest.Members(
+            term.log().status().members().stream().map(ReplicatedLog.Member::address).toList()));
+  }
+
+  /// A datanode that has restarted may have got a disk back.
+  private boolean isListed(String node) {
+    var listing = listings.get(node);
+    return listing != null && Objects.equals(seen.get(node), listing.status().incarnation());
+  }
+
+  private CompletableFuture<Listing> list(DatanodeStatus status) {
+    return term.call(status.address(), new DatanodeRequest.AskHighest(), term.timings().down())
+        .thenCompose(highest -> page(new Listing(status, highest, new ArrayList<>())));
+  }
+
+  private CompletableFuture<Listing> page(Listing sofar) {
+    var status = sofar.status();
+    var replicas = sofar.replicas();
+    long afterPid = replicas.isEmpty() ? 0 : replicas.getLast().pid();
+    var request = new DatanodeRequest.ListReplicas(status.incarnation(), 0, afterPid, PAGE);
+    return term.call(status.address(), request, term.timings().down())
+        .thenCompose(reports -> {
+          replicas.addAll(reports.replicas());
+          var next = new Listing(reports.status(), sofar.highest(), replicas);
+          return reports.replicas().size() < PAGE ? completedFuture(next) : page(next);
+        });
+  }
+
+  private CompletableFuture<RestoreReport> report(List<String> leftOut) {
+    without.addAll(leftOut);
+    var reasons = Stream.concat(waitsFor().stream(), Optional.ofNullable(lastFailure).stream());
+    return completedFuture(
+        new RestoreReport(
+            null,
+            reasons.toList(),
+            List.copyOf(listings.keySet()),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of()));
+  }
+
+  /// Any replica that is not heard of may be the only one of the newest generation.
+  private List<String> waitsFor() {
+    if (backup == null) {
+      return List.of(
+          "master %s leads and has no backup; unpack it there too, and restart that master"
+              .formatted(term.log().status().self()));
+    }
+    var reasons = new ArrayList<>(duplicates.problems().map(Problem::message).toList());
+    var expected = new TreeSet<>(seen.keySet());
+    expected.addAll(backup.datanodes());
+    expected.removeAll(without);
+    for (var node : expected) {
+      if (!isListed(node)) {
+        reasons.add("datanode %s has not told what it holds; start it".formatted(node));
+        continue;
+      }
+      for (var disk : backup.absentDisks(requireNonNull(listings.get(node)).status())) {
+        reasons.add(
+            "disk %s of datanode %s does not work; bring it back, and restart the datanode"
+                .formatted(disk, node));
+      }
+    }
+    return reasons;
+  }
+
+  /// The pause lets datanodes arrive that the backup does not know, and the leases of the old
+  /// masters run out.
+  private void goOn() {
+    if (!term.state().isLoading()) {
+      // Marks the state, so that a leader without the backup does not begin an empty cluster.
+      term.background(term.commit(new Command.LoadState(0, "", false)));
+    } else if (backup != null
+        && !loading
+        && waitsFor().isEmpty()
+        && term.hasPassed(term.timings().down(), lastArrivalNanos)) {
+      loading = true;
+      term.when(
+          settle(backup).thenCompose(image -> load(image, 0)),
+          _ ->
+              LOG.log(
+                  Level.WARNING,
+                  "the masters are restored; see %s"
+                      .formatted(RemedyAction.SHOW_RESTORE.of().command())),
+          failure -> {
+            LOG.log(Level.WARNING, () -> "the restore is tried again: " + failure.getMessage());
+            lastFailure = failure.getMessage();
+            loading = false;
+          });
+    }
+  }
+
+  private CompletableFuture<byte[]> settle(MetadataBackup from) {
+    var all = List.copyOf(listings.values());
+    int chance = term.loop().random().nextInt();
+    var now = term.loop().now();
+    return term.during(
+        term.loop()
+            .blocking(() -> {
+              var census = new Census();
+              all.forEach(it -> census.add(it.status(), it.highest(), it.replicas()));
+              return from.settle(census, chance, now);
+            }));
+  }
+
+  private CompletableFuture<Done> load(byte[] image, int part) {
+    int end = Math.min(image.length, (part + 1) * PART_BYTES);
+    var text =
+        Base64.getEncoder().encodeToString(Arrays.copyOfRange(image, part * PART_BYTES, end));
+    boolean last = end == image.length;
+    return term.commit(new Command.LoadState(part, text, last))
+        .thenCompose(_ -> last ? Futures.done() : load(image, part + 1));
+  }
+}

@@ -1,0 +1,196 @@
+package io.lumeo.cluster.master.restore;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.master.leader.Futures;
+import io.lumeo.cluster.master.leader.Term;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.HistoryMarkers;
+import io.lumeo.cluster.metadata.Node;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.status.ClusterProblems;
+import io.lumeo.cluster.protocol.status.DatanodeStatus;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/// Detects that the masters' state is older than one which a datanode has seen.
+///
+/// The leader commits a marker for each datanode and then has the datanode store it. It raises a
+/// marker only after comparing it with that datanode's, so a log that was rolled back never catches
+/// up, however far it grows. `docs/design/cluster.md` has the reasons and the limits.
+public final class RollbackDetector {
+  private static final Logger LOG = System.getLogger(RollbackDetector.class.getName());
+
+  private final Term term;
+  private final ClusterState state;
+  private final HistoryMarkers markers;
+  private final Runnable onConfirmed;
+
+  /// The datanodes that have seen nothing later than the state.
+  private final Map<String, DatanodeStatus> agreeing = new TreeMap<>();
+
+  /// The [#progress] at which each datanode last stored a marker.
+  private final Map<String, Long> marked = new TreeMap<>();
+
+  private final Set<String> marking = new TreeSet<>();
+  private final Set<String> excused = new TreeSet<>();
+  private long ownDecisions;
+  private boolean confirmed;
+  private boolean contradicted;
+
+  /// @param confirmed whether this process already knows that its state is current
+  /// @param onConfirmed runs when the datanodes have confirmed that
+  public RollbackDetector(Term term, boolean confirmed, Runnable onConfirmed) {
+    this.term = term;
+    this.state = term.state();
+    this.markers = new HistoryMarkers(state);
+    this.confirmed = confirmed;
+    this.onConfirmed = onConfirmed;
+    term.every(term.timings().heartbeat().multipliedBy(2), this::compareAll);
+  }
+
+  /// Succeeds once a datanode with this status is known to have seen nothing later than the state.
+  public CompletableFuture<Done> check(DatanodeStatus datanode) {
+    var known = agreeing.get(datanode.node());
+    if (known == null || known.incarnation() != datanode.incarnation()) {
+      return compare(datanode);
+    }
+    if (known.version() == datanode.version()) {
+      return Futures.done();
+    }
+    // Masters that are resumed with their memory also remember a comparison that no longer holds.
+    return exchange(datanode, 0)
+        .thenApply(done -> {
+          agreeing.replace(datanode.node(), known, datanode);
+          return done;
+        });
+  }
+
+  /// Stops waiting for a datanode, on an operator's word.
+  public void excuse(String node) {
+    excused.add(node);
+    compareAll();
+  }
+
+  /// The datanodes whose confirmation is outstanding.
+  public List<String> awaited() {
+    var answered = isQuorum(agreeing.keySet()) ? marked.keySet() : agreeing.keySet();
+    return voters().stream().filter(node -> !answered.contains(node)).toList();
+  }
+
+  private void compareAll() {
+    for (var node : state.nodes()) {
+      if (node.up() || agreeing.containsKey(node.id())) {
+        term.background(compare(agreeing.getOrDefault(node.id(), node.status())));
+      }
+    }
+    confirmIfQuorum();
+  }
+
+  private CompletableFuture<Done> compare(DatanodeStatus datanode) {
+    return exchange(datanode, 0)
+        .thenApply(done -> {
+          boolean wasMarking = mayMark();
+          agreeing.put(datanode.node(), datanode);
+          if (wasMarking) {
+            mark(datanode);
+          } else if (mayMark()) {
+            List.copyOf(agreeing.values()).forEach(this::mark);
+          }
+          return done;
+        });
+  }
+
+  /// Masters that may be old leave no markers, so their newer directories can still be put back.
+  private boolean mayMark() {
+    return !contradicted
+        && markers.witness().isEmpty()
+        && (confirmed || isQuorum(agreeing.keySet()));
+  }
+
+  private void mark(DatanodeStatus datanode) {
+    var node = datanode.node();
+    long progress = progress();
+    if (marked.getOrDefault(node, -1L) == progress || !marking.add(node)) {
+      return;
+    }
+    var stored =
+        advance(node)
+            .thenCompose(_ -> exchange(datanode, markers.expected(node)))
+            .thenRun(() -> {
+              marked.put(node, progress);
+              confirmIfQuorum();
+            });
+    term.background(Futures.andFinally(stored, () -> marking.remove(node)));
+  }
+
+  /// The marker stays as it is while no property can be added.
+  private CompletableFuture<Done> advance(String node) {
+    return Futures.recover(
+        term.commit(markers.advance(node, term.loop().now()))
+            .thenApply(done -> {
+              ownDecisions++;
+              return done;
+            }),
+        failure -> failure.code() == Code.NO_SPACE ? Futures.done() : failedFuture(failure));
+  }
+
+  /// Rises with every decision except the markers, so that an idle cluster commits nothing.
+  private long progress() {
+    return state.lastDecision() - ownDecisions;
+  }
+
+  private CompletableFuture<Done> exchange(DatanodeStatus datanode, long marker) {
+    var node = datanode.node();
+    var request = new DatanodeRequest.CheckHistory(node, marker);
+    return term.call(datanode.address(), request, term.timings().replica())
+        .thenCompose(seen ->
+            seen.marker() > markers.expected(node) || seen.decision() > state.lastDecision()
+                ? recordRollback(node)
+                : Futures.done());
+  }
+
+  /// A deposed leader sees later markers too, but cannot commit.
+  private CompletableFuture<Done> recordRollback(String node) {
+    contradicted = true;
+    agreeing.remove(node);
+    var message = ClusterProblems.rollbackDetected(node).message();
+    CompletableFuture<?> recorded =
+        markers.witness().isPresent()
+            ? Futures.done()
+            : term.commit(markers.recordRollback(node, term.loop().now()))
+                .thenRun(() -> LOG.log(Level.ERROR, message));
+    return recorded.thenCompose(_ -> ClusterException.failure(Code.FAILED, message));
+  }
+
+  private void confirmIfQuorum() {
+    if (!confirmed && mayMark() && isQuorum(marked.keySet())) {
+      confirmed = true;
+      onConfirmed.run();
+    }
+  }
+
+  private boolean isQuorum(Set<String> nodes) {
+    var voters = voters();
+    return voters.isEmpty() || voters.stream().filter(nodes::contains).count() > voters.size() / 2;
+  }
+
+  /// Two starts from the same state have the same voters, so their majorities share a datanode.
+  private List<String> voters() {
+    var all =
+        state.nodes().stream()
+            .filter(node -> state.isAdmitted(node.id()) && !excused.contains(node.id()))
+            .toList();
+    boolean anyUp = all.stream().anyMatch(Node::up);
+    return all.stream().filter(node -> node.up() || !anyUp).map(Node::id).toList();
+  }
+}

@@ -1,0 +1,48 @@
+package io.lumeo.cluster.master.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.master.MasterFixture;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class FailureDetectorTest {
+  private final MasterFixture master = new MasterFixture();
+  private final FailureDetector detector = new FailureDetector(master.term);
+
+  @Test
+  void anUnreachableDatanodeIsSuspectedThenDownUntilItsNextHeartbeat() {
+    List.of("m", "b", "c").forEach(from -> master.network.cut(from, "a"));
+    runWithoutHeartbeatsOf("a", 4);
+    assertThat(detector.isSuspected("a")).isTrue();
+    runWithoutHeartbeatsOf("a", 2);
+    assertThat(detector.isUp("a")).isFalse();
+    runWithoutHeartbeatsOf("b", 1);
+    assertThat(detector.isUp("a")).isTrue();
+  }
+
+  @Test
+  void aDatanodeThatOnlyItsPeersReachStaysUp() {
+    master.network.cut("m", "a");
+    runWithoutHeartbeatsOf("a", 30);
+    assertThat(detector.isUp("a")).isTrue();
+    assertThat(detector.answers("a")).isFalse();
+  }
+
+  @Test
+  void missingHeartbeatsAloneAreNoFailure() {
+    runWithoutHeartbeatsOf("a", 30);
+    assertThat(detector.isUp("a")).isTrue();
+  }
+
+  private void runWithoutHeartbeatsOf(String silent, int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      for (var node : List.of("a", "b", "c")) {
+        if (!node.equals(silent)) {
+          detector.heartbeat(MasterFixture.status(node, 1), null);
+        }
+      }
+      master.passMillis(1000);
+    }
+  }
+}

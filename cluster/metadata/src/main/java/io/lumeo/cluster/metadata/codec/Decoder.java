@@ -1,0 +1,143 @@
+package io.lumeo.cluster.metadata.codec;
+
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Reads what an [Encoder] wrote. What it cannot have written is an [IllegalArgumentException].
+public final class Decoder {
+  private final List<String> texts = new ArrayList<>();
+  private byte[] bytes;
+  private int at;
+
+  public Decoder(byte[] bytes) {
+    this.bytes = bytes;
+  }
+
+  /// Goes on with the next bytes that were taken from the same encoder.
+  void resume(byte[] next) {
+    bytes = next;
+    at = 0;
+  }
+
+  public boolean isAtEnd() {
+    return at == bytes.length;
+  }
+
+  public long number() {
+    long value = 0;
+    for (int shift = 0; shift < Long.SIZE; shift += 7) {
+      require(!isAtEnd(), "ends too early");
+      byte next = bytes[at++];
+      value |= (next & 0x7fL) << shift;
+      if (next >= 0) {
+        return value;
+      }
+    }
+    throw new IllegalArgumentException("it has a number of more than 64 bits");
+  }
+
+  public int integer() {
+    long value = number();
+    require(value == (int) value, "has a number that is too large");
+    return (int) value;
+  }
+
+  /// Of things that follow, each of at least a byte.
+  public int count() {
+    return below(number(), bytes.length - at + 1L);
+  }
+
+  public boolean flag() {
+    return below(number(), 2) == 1;
+  }
+
+  @Nullable Boolean optionalFlag() {
+    return flag() ? Boolean.valueOf(flag()) : null;
+  }
+
+  public <E> E constant(E[] constants) {
+    return constants[below(number(), constants.length)];
+  }
+
+  public String text() {
+    long head = number();
+    if ((head & 1) == 1) {
+      return texts.get(below(head >>> 1, texts.size()));
+    }
+    int length = below(head >>> 1, bytes.length - at + 1L);
+    var text = new String(bytes, at, length, StandardCharsets.UTF_8);
+    at += length;
+    texts.add(text);
+    return text;
+  }
+
+  byte[] bytes() {
+    int length = count();
+    require(length <= bytes.length - at, "ends too early");
+    at += length;
+    return Arrays.copyOfRange(bytes, at - length, at);
+  }
+
+  public <T> T json(Class<T> type) {
+    try {
+      return Records.fromTree(Json.read(bytes()), type);
+    } catch (InvalidJson e) {
+      throw new IllegalArgumentException("it has an unknown record: " + e.getMessage(), e);
+    }
+  }
+
+  @Nullable String optionalText() {
+    return flag() ? text() : null;
+  }
+
+  public Instant instant() {
+    long seconds = number();
+    require(
+        seconds >= Instant.MIN.getEpochSecond() && seconds <= Instant.MAX.getEpochSecond(),
+        "has an impossible time");
+    return Instant.ofEpochSecond(seconds, below(number(), 1_000_000_000));
+  }
+
+  public <T> List<T> list(Supplier<T> read) {
+    int count = count();
+    var values = new ArrayList<T>(count);
+    while (values.size() < count) {
+      values.add(read.get());
+    }
+    return Collections.unmodifiableList(values);
+  }
+
+  public List<String> texts() {
+    return list(this::text);
+  }
+
+  SortedSet<String> sortedTexts() {
+    return Collections.unmodifiableSortedSet(new TreeSet<>(texts()));
+  }
+
+  public List<Long> numbers() {
+    return list(this::number);
+  }
+
+  public static void require(boolean holds, String otherwise) {
+    if (!holds) {
+      throw new IllegalArgumentException("it " + otherwise);
+    }
+  }
+
+  private static int below(long value, long limit) {
+    require(value >= 0 && value < limit, "has a number that is out of range");
+    return (int) value;
+  }
+}

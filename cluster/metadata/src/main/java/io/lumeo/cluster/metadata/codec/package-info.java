@@ -1,0 +1,2 @@
+/// The binary forms of log entries and of the saved state.
+package io.lumeo.cluster.metadata.codec;

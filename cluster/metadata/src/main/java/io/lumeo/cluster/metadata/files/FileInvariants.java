@@ -1,0 +1,52 @@
+package io.lumeo.cluster.metadata.files;
+
+import io.lumeo.cluster.metadata.tables.Tables;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/// What must hold of files after every command: above all, that a segment keeps exactly the spans
+/// that something refers to.
+public final class FileInvariants {
+  private FileInvariants() {}
+
+  public static List<String> violations(Tables tables) {
+    var files = tables.files;
+    var found = new ArrayList<String>();
+    var referrers = referrers(files);
+    for (var segment : files.segments.values()) {
+      int end = 0;
+      for (var span : segment.spans) {
+        if (span.offset < end || !Objects.equals(referrers.remove(span), span.referrers)) {
+          found.add(span.view() + " overlaps another, or has other referrers than it counts");
+        }
+        end = span.end();
+      }
+      if (end > segment.endBytes || segment.liveBytes != SpanRow.bytesOf(segment.spans)) {
+        found.add("segment " + segment.id + " counts its bytes wrongly");
+      }
+      var volume = tables.volumes.get(segment.volume());
+      if (volume == null || volume.volume.snapshot() != (segment.sealedAt != null)) {
+        found.add("segment " + segment.id + " must have a volume, a snapshot exactly if sealed");
+      }
+    }
+    referrers.keySet().forEach(span -> found.add(span.view() + " is referred to and collected"));
+    files.history.forEach((path, rows) -> {
+      if (!files.current.containsKey(path) && !rows.getLast().marker) {
+        found.add("file " + path + " is neither current nor deleted");
+      }
+    });
+    return found;
+  }
+
+  private static Map<SpanRow, Integer> referrers(FileTables files) {
+    var lists = new ArrayList<>(files.drafts.values());
+    files.versions.values().forEach(row -> lists.add(row.spans));
+    files.uploads.values().forEach(row -> row.parts.values().forEach(it -> lists.add(it.spans())));
+    var counts = new HashMap<SpanRow, Integer>();
+    lists.forEach(spans -> spans.forEach(span -> counts.merge(span, 1, Integer::sum)));
+    return counts;
+  }
+}

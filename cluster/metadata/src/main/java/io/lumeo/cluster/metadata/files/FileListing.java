@@ -1,0 +1,154 @@
+package io.lumeo.cluster.metadata.files;
+
+import io.lumeo.cluster.protocol.files.FilePage;
+import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Answers one [FileQuery]. A folder costs one step, however much is in it.
+public final class FileListing {
+  /// Paths that show nothing are passed over only so long: a page may be empty and not the last.
+  private static final int MAX_STEPS = 20_000;
+
+  /// Keeps a page of files with much metadata within a message.
+  private static final int MAX_PAGE_BYTES = 1 << 20;
+
+  private final FileTables tables;
+  private final FileQuery query;
+  private final int limit;
+  private final List<FileVersion> files = new ArrayList<>();
+  private final List<String> folders = new ArrayList<>();
+  private String after;
+  private long afterVersion;
+  private long pageBytes;
+
+  /// The first current version from the path on that is looked at, and those after it.
+  private @Nullable VersionRow cursor;
+
+  private Iterator<VersionRow> ahead = Collections.emptyIterator();
+
+  public FileListing(FileTables tables, FileQuery query) {
+    this.tables = tables;
+    this.query = query;
+    this.limit = Math.clamp(query.limit(), 0, FileQuery.MAX_LIMIT);
+    this.after = query.after();
+    this.afterVersion = query.afterVersion();
+  }
+
+  public FilePage page() {
+    var path = first();
+    for (int steps = 0; path != null && path.startsWith(query.prefix()); steps++) {
+      var folder = folderOf(path);
+      var rows = rowsOf(path);
+      if (rows.isEmpty()) {
+        if (steps >= MAX_STEPS && !path.equals(folder)) {
+          after = path;
+          afterVersion = 0;
+          return unfinished();
+        }
+        path = next(path, false);
+      } else if (folder != null) {
+        if (isFull()) {
+          return unfinished();
+        }
+        folders.add(folder);
+        passed(folder, 0, folder.length());
+        path = next(FilePaths.beyond(folder), false);
+      } else if (addAll(rows)) {
+        path = next(path, false);
+      } else {
+        return unfinished();
+      }
+    }
+    return new FilePage(files, folders, null, false);
+  }
+
+  private @Nullable String first() {
+    if (FilePaths.ORDER.compare(after, query.prefix()) < 0) {
+      return next(query.prefix(), true);
+    }
+    return after.startsWith(query.prefix()) && after.equals(folderOf(after))
+        ? next(FilePaths.beyond(after), false)
+        : next(after, afterVersion != 0);
+  }
+
+  private @Nullable String next(String from, boolean inclusive) {
+    if (inclusive || currentAt(from) == null) {
+      ahead = tables.current.tailMap(from, inclusive).values().iterator();
+    }
+    cursor = ahead.hasNext() ? ahead.next() : null;
+    var current = cursor == null ? null : cursor.path;
+    if (query.scope() == FileQuery.Scope.CURRENT) {
+      return current;
+    }
+    var old = inclusive ? tables.history.ceilingKey(from) : tables.history.higherKey(from);
+    if (query.scope() == FileQuery.Scope.TRASH || current == null) {
+      return old;
+    }
+    return old != null && FilePaths.ORDER.compare(old, current) < 0 ? old : current;
+  }
+
+  private @Nullable VersionRow currentAt(String path) {
+    return cursor != null && cursor.path.equals(path) ? cursor : null;
+  }
+
+  private @Nullable String folderOf(String path) {
+    var delimiter = query.delimiter();
+    int at = delimiter.isEmpty() ? -1 : path.indexOf(delimiter, query.prefix().length());
+    return at < 0 ? null : path.substring(0, at + delimiter.length());
+  }
+
+  /// One more than fit a page.
+  private List<VersionRow> rowsOf(String path) {
+    long below = path.equals(query.after()) ? query.afterVersion() : Long.MAX_VALUE;
+    return switch (query.scope()) {
+      case CURRENT -> ifBelow(below, currentAt(path));
+      case TRASH -> ifBelow(below, tables.trashed(path));
+      case VERSIONS ->
+          Stream.concat(
+                  Stream.ofNullable(currentAt(path)),
+                  tables.history.getOrDefault(path, List.of()).reversed().stream())
+              .filter(row -> row.id < below)
+              .limit(limit + 1L)
+              .toList();
+    };
+  }
+
+  private static List<VersionRow> ifBelow(long id, @Nullable VersionRow row) {
+    return row != null && row.id < id ? List.of(row) : List.of();
+  }
+
+  private boolean addAll(List<VersionRow> rows) {
+    for (var row : rows) {
+      if (isFull()) {
+        return false;
+      }
+      files.add(row.view(row.equals(cursor) || row.equals(tables.latest(row.path))));
+      long version = query.scope() == FileQuery.Scope.VERSIONS ? row.id : 0;
+      passed(row.path, version, row.path.length() + row.packed.length);
+    }
+    return true;
+  }
+
+  private void passed(String path, long version, int bytes) {
+    after = path;
+    afterVersion = version;
+    pageBytes += bytes;
+  }
+
+  private boolean isFull() {
+    return files.size() + folders.size() >= limit || pageBytes >= MAX_PAGE_BYTES;
+  }
+
+  private FilePage unfinished() {
+    var next =
+        new FileQuery(
+            query.scope(), query.prefix(), query.delimiter(), after, afterVersion, query.limit());
+    return new FilePage(files, folders, next, false);
+  }
+}

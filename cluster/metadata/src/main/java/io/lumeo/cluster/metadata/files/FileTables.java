@@ -1,0 +1,261 @@
+package io.lumeo.cluster.metadata.files;
+
+import static java.util.Objects.requireNonNull;
+
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.cluster.protocol.files.S3Properties;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The state of files, and the few ways to change it that keep its counts and indexes right.
+public final class FileTables {
+  /// How far files may make a master's heap grow, as the rows estimate it. It fits 2 GiB twice, as
+  /// it must while a master loads the leader's snapshot. Like every rule, it must be the same on
+  /// all masters.
+  public static final long MAX_MEMORY_BYTES = 768L << 20;
+
+  final Geometry geometry;
+
+  /// The latest version of each file that is not deleted.
+  public final TreeMap<String, VersionRow> current = new TreeMap<>(FilePaths.ORDER);
+
+  /// All other versions and delete markers, the oldest first. No list is empty, and that of a path
+  /// without a current version ends with a marker.
+  final TreeMap<String, List<VersionRow>> history = new TreeMap<>(FilePaths.ORDER);
+
+  public final TreeMap<Long, VersionRow> versions = new TreeMap<>();
+  public final TreeMap<Long, List<SpanRow>> drafts = new TreeMap<>();
+  public final TreeMap<Long, UploadRow> uploads = new TreeMap<>();
+  public final TreeMap<UploadRow.Key, UploadRow> uploadsByPath = new TreeMap<>(UploadRow.Key.ORDER);
+  public final TreeMap<String, FolderRule> rules = new TreeMap<>(FilePaths.ORDER);
+  public final TreeMap<String, String> properties = new TreeMap<>(FilePaths.ORDER);
+  public final TreeMap<Long, SegmentRow> segments = new TreeMap<>();
+  public final TreeMap<Long, SegmentRow> unsealed = new TreeMap<>();
+
+  /// The sealed segments that are sparse.
+  public final TreeMap<Long, SegmentRow> sparse = new TreeMap<>();
+
+  /// The answers to the last changes by their ids, the oldest first.
+  public final LinkedHashMap<Long, Long> recentChanges = new LinkedHashMap<>();
+
+  public long fileBytes;
+  public long memoryBytes;
+
+  public FileTables(Geometry geometry) {
+    this.geometry = geometry;
+    rules.put("", FolderRule.DEFAULT);
+  }
+
+  /// That of the longest prefix.
+  FolderRule rule(String path) {
+    for (var bound = path; ; ) {
+      var rule = requireNonNull(rules.floorEntry(bound)).getValue();
+      if (path.startsWith(rule.prefix())) {
+        return rule;
+      }
+      bound = path.substring(0, Arrays.mismatch(path.toCharArray(), rule.prefix().toCharArray()));
+    }
+  }
+
+  // Versions
+
+  public @Nullable VersionRow latest(String path) {
+    var row = current.get(path);
+    var older = row == null ? history.get(path) : null;
+    return older == null ? row : older.getLast();
+  }
+
+  /// Whether some version or delete marker has a path that begins so.
+  boolean hasVersions(String prefix) {
+    return Stream.of(current.ceilingKey(prefix), history.ceilingKey(prefix))
+        .anyMatch(path -> path != null && path.startsWith(prefix));
+  }
+
+  /// The last version of a deleted file.
+  @Nullable VersionRow trashed(String path) {
+    return current.containsKey(path)
+        ? null
+        : history.getOrDefault(path, List.of()).reversed().stream()
+            .filter(row -> !row.marker)
+            .findFirst()
+            .orElse(null);
+  }
+
+  /// Makes it the latest of its path; the one that was goes into the history.
+  public void push(VersionRow row) {
+    var replaced = current.remove(row.path);
+    if (replaced != null) {
+      fileBytes -= replaced.sizeBytes;
+      remember(replaced);
+    }
+    if (row.marker) {
+      remember(row);
+    } else {
+      makeCurrent(row);
+    }
+    versions.put(row.id, row);
+    memoryBytes += row.memoryBytes();
+    refer(row.spans);
+  }
+
+  /// If it was the latest, the one before it takes its place.
+  void remove(VersionRow row) {
+    var older = history.getOrDefault(row.path, new ArrayList<>());
+    if (current.remove(row.path, row)) {
+      fileBytes -= row.sizeBytes;
+    } else {
+      older.remove(Collections.binarySearch(older, row, Comparator.comparingLong(it -> it.id)));
+    }
+    if (!older.isEmpty() && !older.getLast().marker && !current.containsKey(row.path)) {
+      makeCurrent(older.removeLast());
+    }
+    if (older.isEmpty()) {
+      history.remove(row.path);
+    }
+    versions.remove(row.id);
+    memoryBytes -= row.memoryBytes();
+    release(row.spans);
+  }
+
+  private void makeCurrent(VersionRow row) {
+    current.put(row.path, row);
+    fileBytes += row.sizeBytes;
+  }
+
+  private void remember(VersionRow row) {
+    history.computeIfAbsent(row.path, _ -> new ArrayList<>(2)).add(row);
+  }
+
+  // Uploads and properties
+
+  public void add(UploadRow row) {
+    uploads.put(row.upload.id(), row);
+    uploadsByPath.put(row.key(), row);
+    memoryBytes += row.memoryBytes();
+  }
+
+  public void add(UploadRow row, UploadRow.PartRow part) {
+    refer(part.spans());
+    memoryBytes += part.memoryBytes();
+    var replaced = row.parts.put(part.part().number(), part);
+    if (replaced != null) {
+      forget(replaced);
+    }
+  }
+
+  void remove(UploadRow row) {
+    uploads.remove(row.upload.id());
+    uploadsByPath.remove(row.key());
+    memoryBytes -= row.memoryBytes();
+    row.parts.values().forEach(this::forget);
+  }
+
+  private void forget(UploadRow.PartRow part) {
+    memoryBytes -= part.memoryBytes();
+    release(part.spans());
+  }
+
+  public void setProperty(String key, @Nullable String value) {
+    var old = value == null ? properties.remove(key) : properties.put(key, value);
+    memoryBytes += memoryBytes(key, value) - memoryBytes(key, old);
+  }
+
+  /// Of the access keys of S3, those that are not suspended yet.
+  public void suspendKeys() {
+    new TreeMap<>(keys())
+        .forEach((key, value) -> {
+          if (!value.startsWith(S3Properties.SUSPENDED)) {
+            setProperty(key, S3Properties.SUSPENDED + value);
+          }
+        });
+  }
+
+  /// Their ids.
+  public List<String> suspendedKeys() {
+    return keys().entrySet().stream()
+        .filter(key -> key.getValue().startsWith(S3Properties.SUSPENDED))
+        .map(key -> key.getKey().substring(S3Properties.KEY.length()))
+        .toList();
+  }
+
+  private SortedMap<String, String> keys() {
+    return properties.subMap(S3Properties.KEY, FilePaths.beyond(S3Properties.KEY));
+  }
+
+  private static long memoryBytes(String key, @Nullable String value) {
+    return value == null ? 0 : 140L + 2L * (key.length() + value.length());
+  }
+
+  // Spans and segments
+
+  /// A span is in its segment exactly while something refers to it.
+  public void refer(List<SpanRow> spans) {
+    for (var span : spans) {
+      if (span.referrers++ == 0) {
+        place(span);
+      }
+    }
+  }
+
+  public void release(List<SpanRow> spans) {
+    for (var span : spans) {
+      if (--span.referrers == 0) {
+        displace(span);
+      }
+    }
+  }
+
+  void move(SpanRow span, SegmentRow segment, int offset) {
+    displace(span);
+    span.segment = segment;
+    span.offset = offset;
+    place(span);
+  }
+
+  /// Adds a segment, or takes note that it has changed.
+  public void index(SegmentRow segment) {
+    segments.put(segment.id, segment);
+    if (segment.sealedAt == null) {
+      unsealed.put(segment.id, segment);
+      return;
+    }
+    unsealed.remove(segment.id);
+    if (segment.isSparse(geometry)) {
+      sparse.put(segment.id, segment);
+    } else {
+      sparse.remove(segment.id);
+    }
+  }
+
+  void remove(SegmentRow segment) {
+    segments.remove(segment.id);
+    unsealed.remove(segment.id);
+    sparse.remove(segment.id);
+  }
+
+  private void place(SpanRow span) {
+    var segment = span.segment;
+    segment.spans.add(segment.indexAt(span.offset), span);
+    segment.endBytes = Math.max(segment.endBytes, span.end());
+    segment.liveBytes += span.lengthBytes;
+    memoryBytes += span.memoryBytes();
+    index(segment);
+  }
+
+  private void displace(SpanRow span) {
+    var segment = span.segment;
+    segment.spans.remove(segment.indexAt(span.offset));
+    segment.liveBytes -= span.lengthBytes;
+    memoryBytes -= span.memoryBytes();
+    index(segment);
+  }
+}

@@ -1,0 +1,127 @@
+package io.lumeo.cluster.metadata.files;
+
+import io.lumeo.cluster.metadata.rules.VolumeChanges;
+import io.lumeo.cluster.metadata.stripes.Stripes;
+import io.lumeo.cluster.metadata.tables.Tables;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.files.FileChange;
+import io.lumeo.cluster.protocol.files.Redundancy;
+import io.lumeo.cluster.protocol.files.Span;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.TreeSet;
+
+/// The rules of segments. The lease of a segment's volume fences its writer's bytes, and the epoch
+/// of that lease fences the writer's commits.
+final class SegmentChanges {
+  private static final int MAX_REPLICAS = 3;
+
+  private final Tables tables;
+  private final FileTables files;
+  private final Instant at;
+
+  SegmentChanges(Tables tables, Instant at) {
+    this.tables = tables;
+    this.files = tables.files;
+    this.at = at;
+  }
+
+  static void check(Redundancy redundancy) throws ClusterException {
+    if (redundancy.replicas() < 1 || redundancy.replicas() > MAX_REPLICAS) {
+      throw new ClusterException(
+          Code.INVALID,
+          "files cannot have %d replicas; give 1 to %d"
+              .formatted(redundancy.replicas(), MAX_REPLICAS));
+    }
+    if (redundancy.coding() != null) {
+      Stripes.requireValid(redundancy.coding().data(), redundancy.coding().parity());
+    }
+  }
+
+  void create(Redundancy redundancy) throws ClusterException {
+    check(redundancy);
+    var segment = new SegmentRow(tables.nextDecision(), redundancy, at);
+    var options = new VolumeChange.Options(redundancy.replicas(), 1, false, null, false);
+    var name = segment.volume();
+    change(
+        new VolumeChange.Create(
+            name, name, tables.geometry.extentBytes(), options, new TreeSet<>()));
+    files.index(segment);
+  }
+
+  void seal(long id) throws ClusterException {
+    var segment = segment(id);
+    if (segment.sealedAt == null) {
+      change(new VolumeChange.Update(segment.volume(), null, List.of(), List.of(), null, true));
+      segment.sealedAt = at;
+      files.index(segment);
+    }
+  }
+
+  void move(FileChange.MoveSpan change) throws ClusterException {
+    var span = segment(change.segment()).spanAt(change.offset());
+    if (span == null) {
+      throw new ClusterException(
+          Code.NOT_FOUND,
+          "segment %d has no span at %d any more".formatted(change.segment(), change.offset()));
+    }
+    var copy = admit(change.written());
+    if (copy.lengthBytes != span.lengthBytes || !Arrays.equals(copy.checksums, span.checksums)) {
+      throw new ClusterException(
+          Code.DAMAGED, "a span of segment %d differs from its copy".formatted(change.segment()));
+    }
+    files.move(span, copy.segment, copy.offset);
+    copy.segment.writtenAt = at;
+  }
+
+  void drop(long id) throws ClusterException {
+    var segment = segment(id);
+    if (!segment.spans.isEmpty()) {
+      throw new ClusterException(Code.BUSY, "segment %d holds bytes of files".formatted(id));
+    }
+    change(new VolumeChange.Delete(segment.volume()));
+    files.remove(segment);
+  }
+
+  /// The row of a span that may be committed. Nothing is changed until something refers to it.
+  SpanRow admit(FileChange.Written written) throws ClusterException {
+    var span = written.span();
+    var segment = files.segments.get(span.segment());
+    if (segment == null
+        || segment.sealedAt != null
+        || written.epoch() == 0
+        || tables.volume(segment.volume()).resumableEpoch != written.epoch()) {
+      throw new ClusterException(
+          Code.LEASE_LOST,
+          "segment %d has been sealed or taken over; write the bytes again"
+              .formatted(span.segment()));
+    }
+    var geometry = tables.geometry;
+    int next = segment.indexAt(span.offset());
+    long limit =
+        next < segment.spans.size() ? segment.spans.get(next).offset : geometry.extentBytes();
+    if (span.offset() < 0
+        || span.lengthBytes() < 1
+        || span.lengthBytes() > Math.min(Span.maxBytes(geometry), limit - span.offset())
+        || span.checksums().size() != Math.ceilDiv(span.lengthBytes(), Span.chunkBytes(geometry))) {
+      throw new ClusterException(Code.INVALID, span + " does not fit its segment");
+    }
+    var checksums = span.checksums().stream().mapToInt(Integer::intValue).toArray();
+    return new SpanRow(segment, span.offset(), span.lengthBytes(), checksums);
+  }
+
+  private SegmentRow segment(long id) throws ClusterException {
+    var segment = files.segments.get(id);
+    if (segment == null) {
+      throw new ClusterException(Code.NOT_FOUND, "segment %d has been deleted".formatted(id));
+    }
+    return segment;
+  }
+
+  private void change(VolumeChange change) throws ClusterException {
+    VolumeChanges.commit(tables, change, at);
+  }
+}

@@ -1,0 +1,48 @@
+package io.lumeo.cluster.metadata.files;
+
+import io.lumeo.cluster.protocol.files.Upload;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeMap;
+
+/// An [Upload] with its parts.
+public final class UploadRow {
+  /// Orders uploads as they are listed.
+  public record Key(String path, long id) {
+    public static final Comparator<Key> ORDER =
+        Comparator.comparing(Key::path, FilePaths.ORDER).thenComparingLong(Key::id);
+  }
+
+  public record PartRow(Upload.Part part, List<SpanRow> spans) {
+    long memoryBytes() {
+      return 300L + part.checksum().length() + 4L * spans.size();
+    }
+  }
+
+  public final Upload upload;
+  public final TreeMap<Integer, PartRow> parts = new TreeMap<>();
+
+  public UploadRow(Upload upload) {
+    this.upload = upload;
+  }
+
+  Key key() {
+    return new Key(upload.path(), upload.id());
+  }
+
+  public boolean isIdle(Instant now) {
+    var since = now.minus(Upload.PATIENCE);
+    return upload.begunAt().isBefore(since)
+        && parts.values().stream().allMatch(row -> row.part().modifiedAt().isBefore(since));
+  }
+
+  /// Without its parts.
+  long memoryBytes() {
+    long bytes = 400L + 2L * upload.path().length();
+    for (var each : upload.metadata().entrySet()) {
+      bytes += 140L + 2L * (each.getKey().length() + each.getValue().length());
+    }
+    return bytes;
+  }
+}

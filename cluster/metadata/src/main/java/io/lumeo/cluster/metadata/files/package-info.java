@@ -1,0 +1,2 @@
+/// Files, their versions, uploads and segments.
+package io.lumeo.cluster.metadata.files;

@@ -1,0 +1,2 @@
+/// Placement, repair and balancing of replicas.
+package io.lumeo.cluster.metadata.placement;

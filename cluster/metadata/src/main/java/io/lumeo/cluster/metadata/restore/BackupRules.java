@@ -1,0 +1,99 @@
+package io.lumeo.cluster.metadata.restore;
+
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.codec.StateImage;
+import io.lumeo.cluster.metadata.tables.Tables;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+
+/// The rules of the commands about backups.
+public final class BackupRules {
+  private final Tables tables;
+  private final BackupTables backups;
+
+  public BackupRules(Tables tables) {
+    this.tables = tables;
+    this.backups = tables.backups;
+  }
+
+  public void apply(Command.OfBackups command) throws ClusterException {
+    switch (command) {
+      case Command.Freeze(var backup) -> freeze(backup);
+      case Command.Thaw(var backup) -> thaw(backup);
+      case Command.LoadState part -> load(part);
+      case Command.Admit(var node) -> backups.admitted.add(node);
+      case Command.AdoptFound adoption -> new FoundExtents(tables).adopt(adoption);
+      case Command.DiscardFound(var group) -> backups.discard(group);
+    }
+  }
+
+  /// Whether nothing has been decided that loading a state would undo.
+  public boolean isBlank() {
+    return tables.nodes.isEmpty() && tables.volumeChanges == 0 && backups.restoredAt == null;
+  }
+
+  private void freeze(String backup) throws ClusterException {
+    if (backups.holder != null && !backups.holder.equals(backup)) {
+      throw new ClusterException(
+          Code.REFUSED, "another backup of the data is being taken; wait until it has ended");
+    }
+    for (var row : tables.volumes.values()) {
+      if (!row.active.isEmpty()) {
+        throw new ClusterException(
+            Code.BUSY,
+            "%s has %d extents that are being written or recovered; try again in a moment"
+                .formatted(row, row.active.size()));
+      }
+    }
+    for (var row : tables.volumes.values()) {
+      for (int slot = 0; slot < row.slots.length; slot++) {
+        if (row.slots[slot].generation > 0) {
+          row.cow.set(slot);
+        }
+      }
+    }
+    backups.holder = backup;
+    backups.heldPid = tables.lastPid;
+  }
+
+  private void thaw(String backup) {
+    if (backup.equals(backups.holder)) {
+      backups.holder = null;
+      backups.heldPid = 0;
+    }
+  }
+
+  private void load(Command.LoadState part) throws ClusterException {
+    if (!isBlank() || (part.part() != 0 && part.part() != backups.loaded.size())) {
+      throw new ClusterException(Code.STALE, "this part of a backup is not the next");
+    }
+    if (part.last()) {
+      var all = new ArrayList<>(backups.loaded.subList(0, part.part()));
+      all.add(part.base64());
+      var successor = read(all);
+      successor.tokens.putAll(tables.tokens);
+      tables.enrolled.forEach(successor.enrolled::putIfAbsent);
+      backups.successor = successor;
+    } else {
+      backups.loaded.subList(part.part(), backups.loaded.size()).clear();
+      backups.loaded.add(part.base64());
+    }
+  }
+
+  /// Parts of two attempts may have been mixed; the checksums find that.
+  private Tables read(List<String> parts) throws ClusterException {
+    var image = new ByteArrayOutputStream();
+    parts.forEach(part -> image.writeBytes(Base64.getDecoder().decode(part)));
+    try {
+      return StateImage.read(tables.geometry, new ByteArrayInputStream(image.toByteArray()));
+    } catch (IOException e) {
+      throw ClusterException.of(e);
+    }
+  }
+}

@@ -1,0 +1,2 @@
+/// Backups, and the reconciliation of a restored state with the datanodes.
+package io.lumeo.cluster.metadata.restore;

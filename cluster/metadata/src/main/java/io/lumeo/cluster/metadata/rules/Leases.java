@@ -1,0 +1,108 @@
+package io.lumeo.cluster.metadata.rules;
+
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.metadata.Holder;
+import io.lumeo.cluster.metadata.tables.ExtentRow;
+import io.lumeo.cluster.metadata.tables.Tables;
+import io.lumeo.cluster.metadata.tables.VolumeRow;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Lease;
+
+/// The rules of leases: a volume has at most one, and gets it only when its extents are closed or
+/// lost.
+public final class Leases {
+  private final Tables tables;
+
+  public Leases(Tables tables) {
+    this.tables = tables;
+  }
+
+  void grant(Command.GrantLease command) throws ClusterException {
+    var row = tables.volume(command.volume());
+    if (row.volume.trashed()) {
+      throw new ClusterException(Code.NOT_FOUND, row + " is in the trash; restore it to use it");
+    }
+    if (row.volume.snapshot()) {
+      throw new ClusterException(
+          Code.INVALID, row + " never changes, so it is read without a lease");
+    }
+    if (command.resumes() != 0 && command.resumes() != row.resumableEpoch) {
+      throw new ClusterException(
+          Code.LEASE_LOST, row + " has been attached or rolled back meanwhile; attach it again");
+    }
+    requireUnused(row);
+    if (tables.rows(row.active).stream().anyMatch(extent -> extent.phase != Extent.Phase.LOST)) {
+      throw new ClusterException(
+          Code.BUSY, row + " is being recovered after its last gateway; try again in a moment");
+    }
+    var lease = new Lease(row.uuid(), tables.nextDecision());
+    if (command.resumes() == 0) {
+      row.resumableEpoch = lease.epoch();
+    }
+    tables.leases.put(
+        row.uuid(),
+        new Holder(
+            lease,
+            command.gateway(),
+            command.address(),
+            command.incarnation(),
+            command.attachment()));
+  }
+
+  public void end(Command.EndLease command) throws ClusterException {
+    var row = leased(command.volume(), command.epoch());
+    tables.leases.remove(row.uuid());
+    tables.rows(row.active).forEach(this::abandon);
+  }
+
+  /// Answers with the pid.
+  long abandon(Command.AbandonOpen command) throws ClusterException {
+    var extent = tables.extent(command.pid(), command.version());
+    abandon(extent);
+    return extent.pid;
+  }
+
+  /// The volume, if this is its lease.
+  VolumeRow leased(String uuid, long epoch) throws ClusterException {
+    var holder = tables.leases.get(uuid);
+    if (holder == null || holder.lease().epoch() != epoch) {
+      throw new ClusterException(
+          Code.LEASE_LOST, "lease " + epoch + " of volume " + uuid + " has ended; attach it again");
+    }
+    return tables.volume(uuid);
+  }
+
+  public void requireUnused(VolumeRow row) throws ClusterException {
+    var holder = tables.leases.get(row.uuid());
+    if (holder != null) {
+      throw new ClusterException(
+          Code.BUSY,
+          row
+              + " is in use through gateway "
+              + holder.gateway()
+              + "; disconnect its clients first");
+    }
+  }
+
+  /// A recovery that has begun goes on.
+  private void abandon(ExtentRow extent) {
+    var writer = extent.writer;
+    if (writer == null || extent.phase.needsRecovery()) {
+      return;
+    }
+    if (writer.unborn.values().remove(extent)) {
+      tables.forget(extent);
+    } else if (extent.phase == Extent.Phase.OPEN) {
+      tables.revise(
+          extent,
+          () -> {
+            extent.phase = Extent.Phase.RECOVERING;
+            extent.pending = 0;
+          });
+    } else {
+      tables.revise(extent, extent::close);
+    }
+  }
+}

@@ -1,0 +1,2 @@
+/// Space accounting.
+package io.lumeo.cluster.metadata.space;

@@ -1,0 +1,2 @@
+/// Erasure-coded stripes.
+package io.lumeo.cluster.metadata.stripes;

@@ -1,0 +1,117 @@
+package io.lumeo.cluster.metadata.tables;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// All extents by pid. Pids only rise, so two sorted arrays do the work of a tree in a third of its
+/// memory.
+public final class ExtentTable {
+  private static final int FIRST_CAPACITY = 16;
+
+  private long[] pids = new long[FIRST_CAPACITY];
+  private @Nullable ExtentRow[] rows = new ExtentRow[FIRST_CAPACITY];
+  private int end;
+  private int size;
+
+  public int size() {
+    return size;
+  }
+
+  public @Nullable ExtentRow get(long pid) {
+    int at = indexOf(pid);
+    return at < 0 ? null : rows[at];
+  }
+
+  /// An extent that must be there.
+  public ExtentRow at(long pid) {
+    var row = get(pid);
+    if (row == null) {
+      throw new AssertionError("extent " + pid + " is referred to, but not in the table");
+    }
+    return row;
+  }
+
+  /// Quick if its pid is above all others, which it is except after a restore.
+  public void add(ExtentRow row) {
+    if (end == pids.length) {
+      resize(end + end / 4);
+    }
+    int at = end == 0 || pids[end - 1] < row.pid ? end : Arrays.binarySearch(pids, 0, end, row.pid);
+    if (at < 0 || at == end) {
+      at = at < 0 ? -at - 1 : at;
+      System.arraycopy(pids, at, pids, at + 1, end - at);
+      System.arraycopy(rows, at, rows, at + 1, end - at);
+      end++;
+    }
+    pids[at] = row.pid;
+    rows[at] = row;
+    size++;
+  }
+
+  void remove(ExtentRow row) {
+    rows[indexOf(row.pid)] = null;
+    size--;
+    // The pid of an extent whose creation was undone is given out again.
+    while (end > 0 && rows[end - 1] == null) {
+      end--;
+    }
+    if (size < pids.length / 2 - FIRST_CAPACITY) {
+      compact();
+    }
+  }
+
+  public List<ExtentRow> all() {
+    var all = new ArrayList<ExtentRow>(size);
+    for (int at = 0; at < end; at++) {
+      var row = rows[at];
+      if (row != null) {
+        all.add(row);
+      }
+    }
+    return all;
+  }
+
+  /// Up to `limit` extents whose pids are greater than `afterPid`.
+  public List<ExtentRow> page(long afterPid, int limit) {
+    int found = Arrays.binarySearch(pids, 0, end, afterPid);
+    var page = new ArrayList<ExtentRow>();
+    for (int at = found < 0 ? -found - 1 : found + 1; at < end && page.size() < limit; at++) {
+      var row = rows[at];
+      if (row != null) {
+        page.add(row);
+      }
+    }
+    return page;
+  }
+
+  /// Only gaps among the pids leave anything to search.
+  private int indexOf(long pid) {
+    if (end == 0 || pid < pids[0] || pid > pids[end - 1]) {
+      return -1;
+    }
+    int from = (int) Math.max(0, end - 1 - (pids[end - 1] - pid));
+    int to = (int) Math.min(end, pid - pids[0] + 1);
+    return Arrays.binarySearch(pids, from, to, pid);
+  }
+
+  private void compact() {
+    int kept = 0;
+    for (int at = 0; at < end; at++) {
+      var row = rows[at];
+      rows[at] = null;
+      if (row != null) {
+        pids[kept] = row.pid;
+        rows[kept++] = row;
+      }
+    }
+    end = kept;
+    resize(end + end / 4 + FIRST_CAPACITY);
+  }
+
+  private void resize(int capacity) {
+    pids = Arrays.copyOf(pids, capacity);
+    rows = Arrays.copyOf(rows, capacity);
+  }
+}

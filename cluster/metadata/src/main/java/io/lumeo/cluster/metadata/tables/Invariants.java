@@ -1,0 +1,167 @@
+package io.lumeo.cluster.metadata.tables;
+
+import io.lumeo.cluster.metadata.SpaceProfile;
+import io.lumeo.cluster.metadata.codec.StateImage;
+import io.lumeo.cluster.metadata.files.FileInvariants;
+import io.lumeo.cluster.metadata.stripes.StripeRow;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Set;
+
+/// What must hold after every command.
+public final class Invariants {
+  private final Tables tables;
+  private final List<String> violations = new ArrayList<>();
+
+  public Invariants(Tables tables) {
+    this.tables = tables;
+  }
+
+  public List<String> violations() {
+    var lineages = new LinkedHashMap<Lineage, List<ExtentRow>>();
+    for (var extent : tables.extents.all()) {
+      checkReplicas(extent);
+      checkWriter(extent);
+      lineages.computeIfAbsent(extent.lineage, _ -> new ArrayList<>()).add(extent);
+    }
+    tables.volumes.values().forEach(this::checkTable);
+    lineages.forEach(this::checkSizes);
+    tables.nodes.values().forEach(this::checkSpace);
+    tables.ledger.stripes.all().forEach(this::checkStripe);
+    checkDerived();
+    violations.addAll(FileInvariants.violations(tables));
+    return List.copyOf(violations);
+  }
+
+  private void checkReplicas(ExtentRow extent) {
+    var located = tables.located(extent);
+    check(Set.copyOf(located).size() == located.size(), extent, "is twice on one datanode");
+    check(
+        (extent.generation > 0) == (extent.currentReplicas() > 0)
+            || extent.referrers == 0
+            || extent.stripe() != null,
+        extent,
+        "must have a current replica exactly if it has been opened");
+    check(
+        extent.pending == 0 || extent.pending > extent.generation,
+        extent,
+        "has a pending generation that is not the newest");
+    check(
+        Math.max(extent.pending, extent.generation) <= extent.version
+            && extent.version <= tables.decision,
+        extent,
+        "has a version that is out of order");
+    check(!extent.debt || extent.isThin(), extent, "is reserved and a debt");
+  }
+
+  private void checkWriter(ExtentRow extent) {
+    var writer = extent.writer;
+    check(extent.isQuiet() == (writer == null), extent, "must have a writer exactly if active");
+    if (writer != null) {
+      check(extent.referrers == 1, extent, "is active and not of one volume alone");
+      check(extent.children.length == 0, extent, "is active although it has children");
+      check(
+          tables.leases.containsKey(writer.uuid()) || extent.phase.needsRecovery(),
+          extent,
+          "must be recovering if its writer has no lease");
+    }
+  }
+
+  private void checkTable(VolumeRow row) {
+    var volume = row.volume;
+    check(row.slots.length == tables.geometry.slots(volume.sizeBytes()), row, "lacks slots");
+    check(
+        !tables.leases.containsKey(row.uuid()) || !(volume.snapshot() || volume.trashed()),
+        row,
+        "must not have a lease");
+    for (int slot = 0; slot < row.slots.length; slot++) {
+      var extent = row.slots[slot];
+      boolean readOnly = volume.snapshot() || extent.referrers > 1 || extent.children.length > 0;
+      check(tables.extents.get(extent.pid) == extent, extent, "is referred to, but forgotten");
+      check(row.cow.get(slot) || !readOnly, extent, "is read-only, but not copied on write");
+      check(!row.cow.get(slot) || extent.isQuiet(), extent, "is shared and active");
+    }
+  }
+
+  private void checkStripe(StripeRow stripe) {
+    var fragments = stripe.fragments();
+    var nodes = fragments.stream().flatMap(it -> tables.located(it).stream()).toList();
+    check(Set.copyOf(nodes).size() == nodes.size(), stripe.volume(), "has fragments together");
+    check(
+        stripe.original() != null
+            || fragments.stream().filter(it -> it.currentReplicas() > 0).count() >= stripe.data,
+        stripe.volume(),
+        "has given up fragments that it needs");
+  }
+
+  /// After a scan: unique sizes and distinct shared extents add up to the cost of all extents.
+  private void checkSizes(Lineage lineage, List<ExtentRow> extents) {
+    if (tables.staleLineages.contains(lineage)) {
+      return;
+    }
+    long unexplainedBytes = 0;
+    for (var extent : extents) {
+      unexplainedBytes += extent.referrers == 1 ? tables.ledger.costBytes(extent) : 0;
+    }
+    for (var row : lineage.members.values()) {
+      long costBytes = Arrays.stream(row.slots).mapToLong(tables.ledger::costBytes).sum();
+      check(row.sharedBytes + row.uniqueBytes == costBytes, row, "has sizes that are not its cost");
+      unexplainedBytes -= row.uniqueBytes;
+      unexplainedBytes -= row.unborn.values().stream().mapToLong(tables.ledger::costBytes).sum();
+    }
+    check(unexplainedBytes == 0, "lineage " + lineage.id, "has unique sizes that do not add up");
+  }
+
+  private void checkSpace(NodeRow node) {
+    long heldBlocks = 0;
+    for (var extent : tables.rows(node.located)) {
+      heldBlocks +=
+          extent.isThin()
+              ? Place.heldBlocks(extent.places[extent.placeOf(node)])
+              : tables.geometry.extentBlocks();
+    }
+    check(
+        node.space.allocatedBytes(SpaceProfile.STRICT) >= heldBlocks * tables.geometry.blockBytes(),
+        node.id(),
+        "holds and reserves more than is allocated");
+  }
+
+  /// What is kept up command by command must be what a master gets that loads the state afresh.
+  private void checkDerived() {
+    try {
+      var image = new ByteArrayOutputStream();
+      StateImage.write(tables, image);
+      var fresh = StateImage.read(tables.geometry, new ByteArrayInputStream(image.toByteArray()));
+      var kept = derived(tables);
+      var computed = derived(fresh);
+      if (!kept.equals(computed)) {
+        violations.add("the indexes are " + kept + ", but computed afresh " + computed);
+      }
+    } catch (IOException e) {
+      violations.add("the state cannot be saved and loaded: " + e.getMessage());
+    }
+  }
+
+  private static List<Object> derived(Tables tables) {
+    var all = new ArrayList<Object>();
+    all.add(tables.ledger.toString());
+    tables.nodes.values().forEach(node -> all.add(node.toString()));
+    tables.volumes.values().forEach(row -> all.add(row.active.toString()));
+    for (var extent : tables.extents.all()) {
+      all.add(List.of(extent.pid, extent.referrers, extent.wanted()));
+      Arrays.stream(extent.children).forEach(child -> all.add(child.pid));
+    }
+    return all;
+  }
+
+  private void check(boolean holds, Object subject, String otherwise) {
+    if (!holds) {
+      violations.add(subject + " " + otherwise);
+    }
+  }
+}

@@ -1,0 +1,31 @@
+package io.lumeo.cluster.metadata.tables;
+
+import io.lumeo.cluster.metadata.stripes.StripeRow;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// A created volume and all that was snapshotted or cloned from it. Extents are shared only within
+/// a lineage, so it is the unit in which sizes are computed again.
+public final class Lineage {
+  /// The first pid of the created volume.
+  public final long id;
+
+  public final int replicas;
+  public final @Nullable String preferLocal;
+  public final TreeMap<String, VolumeRow> members = new TreeMap<>();
+
+  /// Not null if its extents are fragments.
+  public @Nullable StripeRow stripe;
+
+  public Lineage(long id, int replicas, @Nullable String preferLocal) {
+    this.id = id;
+    this.replicas = replicas;
+    this.preferLocal = preferLocal;
+  }
+
+  public static Lineage ofStripe(long id, int data, int blocks) {
+    var lineage = new Lineage(id, 1, null);
+    lineage.stripe = new StripeRow(lineage, data, blocks);
+    return lineage;
+  }
+}

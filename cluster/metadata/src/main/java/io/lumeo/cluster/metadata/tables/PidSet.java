@@ -1,0 +1,83 @@
+package io.lumeo.cluster.metadata.tables;
+
+import java.util.Arrays;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// An ascending set of pids, as pages of bits: pids are given out in runs.
+public final class PidSet {
+  private static final int PAGE_SHIFT = 9;
+  private static final int PAGE_WORDS = (1 << PAGE_SHIFT) / Long.SIZE;
+
+  private final TreeMap<Long, long[]> pages = new TreeMap<>();
+  private int size;
+
+  // Neighbours are changed one after another, and then need no search.
+  private long recentKey;
+  private long @Nullable [] recent;
+
+  /// Adds a pid that is not in the set, or with a negative `sign` removes one that is.
+  public void count(long pid, int sign) {
+    long key = pid >>> PAGE_SHIFT;
+    var page = recent;
+    if (page == null || key != recentKey) {
+      page = pages.computeIfAbsent(key, _ -> new long[PAGE_WORDS]);
+      recent = page;
+      recentKey = key;
+    }
+    int word = (int) (pid / Long.SIZE % PAGE_WORDS);
+    if (((page[word] & (1L << pid)) != 0) == (sign > 0)) {
+      throw new AssertionError("extent " + pid + " is counted twice with the sign " + sign);
+    }
+    page[word] ^= 1L << pid;
+    size += sign;
+    if (page[word] == 0 && isBlank(page)) {
+      pages.remove(key);
+      recent = null;
+    }
+  }
+
+  public int size() {
+    return size;
+  }
+
+  public boolean isEmpty() {
+    return size == 0;
+  }
+
+  /// Up to `limit` pids that are greater than `afterPid`.
+  public long[] page(long afterPid, int limit) {
+    var found = new long[Math.clamp(limit, 0, size)];
+    int count = 0;
+    for (var page : pages.tailMap(afterPid >> PAGE_SHIFT).entrySet()) {
+      if (count == found.length) {
+        break;
+      }
+      for (int word = 0; word < PAGE_WORDS; word++) {
+        long first = (page.getKey() << PAGE_SHIFT) + (long) word * Long.SIZE;
+        long bits = page.getValue()[word];
+        for (; bits != 0 && count < found.length; bits &= bits - 1) {
+          long pid = first + Long.numberOfTrailingZeros(bits);
+          if (pid > afterPid) {
+            found[count++] = pid;
+          }
+        }
+      }
+    }
+    return Arrays.copyOf(found, count);
+  }
+
+  @Override
+  public String toString() {
+    return Arrays.toString(page(0, size));
+  }
+
+  private static boolean isBlank(long[] page) {
+    for (long word : page) {
+      if (word != 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

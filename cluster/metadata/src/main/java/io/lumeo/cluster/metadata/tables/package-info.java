@@ -1,0 +1,2 @@
+/// The mutable rows and indexes of the state.
+package io.lumeo.cluster.metadata.tables;

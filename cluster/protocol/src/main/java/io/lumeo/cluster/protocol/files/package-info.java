@@ -1,0 +1,2 @@
+/// The messages about files.
+package io.lumeo.cluster.protocol.files;

@@ -1,0 +1,2 @@
+/// The status that nodes and the cluster report.
+package io.lumeo.cluster.protocol.status;

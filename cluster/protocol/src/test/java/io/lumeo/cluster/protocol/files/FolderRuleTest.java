@@ -1,0 +1,36 @@
+package io.lumeo.cluster.protocol.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class FolderRuleTest {
+  private final FolderRule outer =
+      new FolderRule("a/", Duration.ofDays(7), Duration.ZERO, Redundancy.DEFAULT);
+  private final FolderRule inner =
+      new FolderRule("a/b/", Duration.ZERO, Duration.ZERO, Redundancy.DEFAULT);
+
+  @Test
+  void theLongestPrefixDecides() {
+    var rules = List.of(outer, inner);
+    assertThat(FolderRule.of("a/b/c", rules)).isEqualTo(inner);
+    assertThat(FolderRule.of("a/bc", rules)).isEqualTo(outer);
+    assertThat(FolderRule.of("b", rules)).isEqualTo(FolderRule.DEFAULT);
+  }
+
+  @Test
+  void aDeletedFileIsKeptAtLeastAsLongAsAVersion() {
+    assertThat(outer.keepDeleted()).hasDays(7);
+  }
+
+  @Test
+  void anEditChangesOnlyWhatItNames() throws Exception {
+    var coded = new RuleEdit(null, null, null, "6+3", null, 100L).applyTo("a/", outer);
+    var edited = new RuleEdit(null, null, 2, null, null, null).applyTo("a/", coded);
+    assertThat(edited.keepVersions()).hasDays(7);
+    assertThat(edited.redundancy())
+        .isEqualTo(new Redundancy(2, new Redundancy.Coding(6, 3, Duration.ZERO, 100)));
+  }
+}

@@ -1,0 +1,199 @@
+package io.lumeo.s3.auth;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.files.S3Properties;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
+import io.lumeo.common.json.Records;
+import io.lumeo.http.Role;
+import io.lumeo.http.Secrets;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.s3.Buckets;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// The access keys of a cluster. The masters keep them and are asked at every request, so a key
+/// works, and ends, on all gateways at once. They keep the secrets too: a signature cannot be
+/// proved from a hash of one. A restore of the masters suspends all keys, since any may have been
+/// revoked after the backup. All but proving a request needs an administrator's certificate.
+///
+/// Thread-safe.
+public final class AccessKeys {
+  private static final String MARK = "LUMEO";
+  private static final int ID_DIGITS = 15;
+  private static final int SECRET_DIGITS = 40;
+  private static final Pattern ID = Pattern.compile(MARK + "[0-9A-F]{" + ID_DIGITS + "}");
+  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
+
+  private final FileStore files;
+  private final InstantSource clock;
+
+  /// A key with its secret.
+  public record Issued(AccessKey key, String secret) {
+    /// Without the secret.
+    @Override
+    public String toString() {
+      return key.toString();
+    }
+  }
+
+  public AccessKeys(FileStore files, InstantSource clock) {
+    this.files = files;
+    this.clock = clock;
+  }
+
+  /// Makes a key.
+  ///
+  /// @param limits each `BUCKET` or `BUCKET/PREFIX`; empty for all buckets
+  /// @param validFor null for ever
+  /// @throws StorageException.AlreadyExists if a key has the name
+  /// @throws StorageException.InvalidArgument for a bad name or limit
+  public Issued create(String name, Role role, List<String> limits, @Nullable Duration validFor)
+      throws IOException {
+    if (!NAME.matcher(name).matches()) {
+      throw new StorageException.InvalidArgument(
+          "'%s' is no name for a key; use up to 63 letters, digits, dots, hyphens and underscores"
+              .formatted(name));
+    }
+    var prefixes = new ArrayList<String>();
+    for (var limit : limits) {
+      prefixes.add(prefix(limit));
+    }
+    if (all().stream().anyMatch(key -> key.name().equals(name))) {
+      throw new StorageException.AlreadyExists(
+          "there is a key '%s' already; choose another name, or revoke that one".formatted(name));
+    }
+    var id = MARK + Secrets.next().substring(0, ID_DIGITS).toUpperCase(Locale.ROOT);
+    var now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
+    var key =
+        new AccessKey(
+            name,
+            id,
+            role,
+            List.copyOf(prefixes),
+            now,
+            validFor == null ? null : now.plus(validFor));
+    var issued = new Issued(key, Secrets.next().substring(0, SECRET_DIGITS));
+    files.setProperty(S3Properties.KEY + id, null, Json.text(Records.toTree(issued)));
+    return issued;
+  }
+
+  /// By name, also those that have expired or are suspended.
+  public List<AccessKey> all() throws IOException {
+    var keys = new ArrayList<AccessKey>();
+    for (var text : files.properties(S3Properties.KEY).values()) {
+      keys.add(parse(unmarked(text)).key());
+    }
+    keys.sort(Comparator.comparing(AccessKey::name));
+    return keys;
+  }
+
+  /// The same, each with whether it is suspended.
+  public List<AccessKeyView> list() throws IOException {
+    var suspended = suspended();
+    return all().stream()
+        .map(key ->
+            new AccessKeyView(
+                key.name(),
+                key.id(),
+                key.role(),
+                key.prefixes(),
+                key.createdAt(),
+                key.expiresAt(),
+                suspended.contains(key.id())))
+        .toList();
+  }
+
+  /// The key with this name or id.
+  ///
+  /// @throws StorageException.NotFound if there is none
+  public AccessKey named(String nameOrId) throws IOException {
+    return all().stream()
+        .filter(key -> key.name().equals(nameOrId) || key.id().equals(nameOrId))
+        .findFirst()
+        .orElseThrow(() -> notFound(nameOrId));
+  }
+
+  /// Ends a key and the URLs that it has signed. Requests under way go on.
+  public void revoke(AccessKey key) throws IOException {
+    var stored = files.property(S3Properties.KEY + key.id());
+    if (stored.isPresent()) {
+      files.setProperty(S3Properties.KEY + key.id(), stored.get(), null);
+    }
+  }
+
+  /// The ids of the keys that a restore has suspended.
+  public Set<String> suspended() throws IOException {
+    return files.properties(S3Properties.KEY).entrySet().stream()
+        .filter(stored -> isSuspended(stored.getValue()))
+        .map(stored -> stored.getKey().substring(S3Properties.KEY.length()))
+        .collect(Collectors.toSet());
+  }
+
+  /// Lets a suspended key work again. It is no error if it is not suspended.
+  ///
+  /// @throws StorageException.NotFound if it has been revoked meanwhile
+  public void confirm(AccessKey key) throws IOException {
+    var stored =
+        files.property(S3Properties.KEY + key.id()).orElseThrow(() -> notFound(key.name()));
+    files.setProperty(S3Properties.KEY + key.id(), stored, unmarked(stored));
+  }
+
+  /// The key of an id, unless it has expired or is suspended.
+  public Optional<Issued> valid(String id) throws IOException {
+    var stored =
+        ID.matcher(id).matches() ? files.property(S3Properties.KEY + id) : Optional.<String>empty();
+    if (stored.isEmpty() || isSuspended(stored.get())) {
+      return Optional.empty();
+    }
+    var issued = parse(stored.get());
+    var end = issued.key().expiresAt();
+    return end == null || clock.instant().isBefore(end) ? Optional.of(issued) : Optional.empty();
+  }
+
+  private static boolean isSuspended(String stored) {
+    return stored.startsWith(S3Properties.SUSPENDED);
+  }
+
+  private static String unmarked(String stored) {
+    return isSuspended(stored) ? stored.substring(S3Properties.SUSPENDED.length()) : stored;
+  }
+
+  private static StorageException notFound(String name) {
+    return new StorageException.NotFound(
+        "there is no key '%s'".formatted(name),
+        RemedyAction.LIST_ACCESS_KEYS.of().withInstruction("'{command}' shows them"));
+  }
+
+  private static String prefix(String limit) throws StorageException {
+    if (!Buckets.isName(limit.split("/", 2)[0])) {
+      throw new StorageException.InvalidArgument(
+          "a key cannot be limited to '%s'; write BUCKET or BUCKET/PREFIX; %s"
+              .formatted(limit, Buckets.NAME_RULE));
+    }
+    return limit.contains("/") ? limit : limit + "/";
+  }
+
+  /// The parser's own message might quote the secret.
+  private static Issued parse(String text) throws IOException {
+    try {
+      return Records.fromStoredTree(Json.read(text.getBytes(UTF_8)), Issued.class);
+    } catch (InvalidJson _) {
+      throw new IOException("an access key that the masters keep cannot be read by this version");
+    }
+  }
+}

@@ -1,0 +1,183 @@
+package io.lumeo.s3.auth;
+
+import static io.lumeo.s3.auth.SigningKey.ALGORITHM;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.http.PercentCoding;
+import io.lumeo.s3.HttpDate;
+import io.lumeo.s3.Request;
+import io.lumeo.s3.S3Exception;
+import io.lumeo.s3.S3Exception.Code;
+import io.lumeo.s3.checksum.Checksum;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/// The AWS Signature Version 4 that a request claims, in its `Authorization` header or as a
+/// presigned URL. Any region is accepted.
+public final class Signature {
+  public static final String CONTENT_SHA256 = "x-amz-content-sha256";
+  public static final String UNSIGNED_PAYLOAD = "UNSIGNED-PAYLOAD";
+  static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  private static final Duration MAX_SKEW = Duration.ofMinutes(15);
+  private static final Duration MAX_VALIDITY = Duration.ofDays(7);
+  private static final Pattern CREDENTIAL =
+      Pattern.compile("([^/]+)/((\\d{8})/[^/]*/s3/aws4_request)");
+  private static final Pattern SPACES = Pattern.compile("[ \t]+");
+
+  private final Request request;
+  private final boolean presigned;
+  private final String keyId;
+  private final String scope;
+  private final Instant time;
+  private final List<String> signedHeaders;
+  private final String value;
+
+  private Signature(Request request, boolean presigned, Map<String, String> fields, Instant time)
+      throws S3Exception {
+    this.request = request;
+    this.presigned = presigned;
+    this.time = time;
+    var credential = CREDENTIAL.matcher(fields.getOrDefault("Credential", ""));
+    signedHeaders = List.of(fields.getOrDefault("SignedHeaders", "").split(";", -1));
+    value = fields.getOrDefault("Signature", "");
+    if (!credential.matches()
+        || !TIME.format(time).startsWith(credential.group(3))
+        || !signedHeaders.contains("host")) {
+      throw (presigned ? Code.AUTHORIZATION_QUERY_MALFORMED : Code.AUTHORIZATION_HEADER_MALFORMED)
+          .because(
+              "the credential must be KEY/DAY/REGION/s3/aws4_request with the day of the request, and 'host' must be signed");
+    }
+    keyId = credential.group(1);
+    scope = credential.group(2);
+  }
+
+  /// Reads the claim, and refuses one that is out of its time.
+  public static Signature of(Request request, Instant now) throws S3Exception {
+    var header = request.header("authorization").orElse("");
+    var algorithm = request.parameter("X-Amz-Algorithm").orElse("");
+    if (header.startsWith(ALGORITHM + " ") && algorithm.isEmpty()) {
+      return ofHeader(request, header.substring(ALGORITHM.length()), now);
+    }
+    if (header.isEmpty() && algorithm.equals(ALGORITHM)) {
+      return ofQuery(request, now);
+    }
+    if (header.isEmpty() && algorithm.isEmpty() && request.parameter("Signature").isEmpty()) {
+      throw Code.ACCESS_DENIED.because("the request is not signed, and nothing here is public");
+    }
+    throw Code.INVALID_REQUEST.because(
+        "sign the request once, with Signature Version 4 (%s)".formatted(ALGORITHM));
+  }
+
+  private static Signature ofHeader(Request request, String text, Instant now) throws S3Exception {
+    var fields = new HashMap<String, String>();
+    for (var field : text.split(",", -1)) {
+      var sides = field.strip().split("=", 2);
+      fields.put(sides[0], sides[sides.length - 1]);
+    }
+    var stamp = request.header("x-amz-date");
+    var time =
+        stamp.isPresent()
+            ? time(stamp.get())
+            : request.header("date").flatMap(HttpDate::parse).orElseThrow(Signature::noTime);
+    if (Duration.between(time, now).abs().compareTo(MAX_SKEW) > 0) {
+      throw Code.REQUEST_TIME_TOO_SKEWED.because(
+          "the request is of %s and the gateway's time is %s; set the clocks"
+              .formatted(TIME.format(time), TIME.format(now)));
+    }
+    if (request.header(CONTENT_SHA256).isEmpty()) {
+      throw Code.INVALID_REQUEST.because("the header %s is missing".formatted(CONTENT_SHA256));
+    }
+    return new Signature(request, false, fields, time);
+  }
+
+  private static Signature ofQuery(Request request, Instant now) throws S3Exception {
+    var fields = new HashMap<String, String>();
+    for (var name : List.of("Credential", "SignedHeaders", "Signature")) {
+      request.parameter("X-Amz-" + name).ifPresent(text -> fields.put(name, text));
+    }
+    var time = time(request.parameter("X-Amz-Date").orElse(""));
+    var seconds = request.parameter("X-Amz-Expires").orElse("");
+    if (!seconds.matches("\\d{1,9}") || Long.parseLong(seconds) > MAX_VALIDITY.toSeconds()) {
+      throw Code.ACCESS_DENIED.because("X-Amz-Expires must be seconds, of a week at most");
+    }
+    if (now.isBefore(time.minus(MAX_SKEW))
+        || !now.isBefore(time.plusSeconds(Long.parseLong(seconds)))) {
+      throw Code.ACCESS_DENIED.because("the URL has expired, or is not valid yet");
+    }
+    return new Signature(request, true, fields, time);
+  }
+
+  private static Instant time(String text) throws S3Exception {
+    try {
+      return TIME.parse(text, Instant::from);
+    } catch (DateTimeParseException _) {
+      throw noTime();
+    }
+  }
+
+  private static S3Exception noTime() {
+    return Code.ACCESS_DENIED.because("the request has no valid X-Amz-Date or Date");
+  }
+
+  public String keyId() {
+    return keyId;
+  }
+
+  /// Proves the claim.
+  ///
+  /// @return what proves the chunks of the body
+  public SignatureChain verify(String secret) throws S3Exception {
+    for (var name : request.headers().keySet()) {
+      if (name.startsWith("x-amz-")
+          && !name.equals(CONTENT_SHA256)
+          && !signedHeaders.contains(name)) {
+        throw Code.ACCESS_DENIED.because("every header that begins with x-amz- must be signed");
+      }
+    }
+    var chain = new SignatureChain(secret, TIME.format(time), scope);
+    chain.begin(Checksum.SHA256.of(canonicalRequest().getBytes(UTF_8)), value);
+    return chain;
+  }
+
+  private String canonicalRequest() {
+    var parameters = new TreeMap<String, String>();
+    request
+        .query()
+        .forEach(
+            (name, text) -> parameters.put(PercentCoding.encode(name), PercentCoding.encode(text)));
+    if (presigned) {
+      parameters.remove("X-Amz-Signature");
+    }
+    var headers = new StringBuilder();
+    for (var name : signedHeaders) {
+      var text = Objects.requireNonNullElse(request.headers().get(name), "").strip();
+      headers.append(name).append(':').append(SPACES.matcher(text).replaceAll(" ")).append('\n');
+    }
+    return String.join(
+        "\n",
+        request.method(),
+        PercentCoding.encodePath(request.path()),
+        parameters.entrySet().stream()
+            .map(each -> each.getKey() + "=" + each.getValue())
+            .collect(Collectors.joining("&")),
+        headers,
+        String.join(";", signedHeaders),
+        request
+            .header(CONTENT_SHA256)
+            .or(() -> request.parameter("X-Amz-Content-Sha256"))
+            .orElse(UNSIGNED_PAYLOAD));
+  }
+}

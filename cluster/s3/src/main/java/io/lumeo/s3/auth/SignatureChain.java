@@ -1,0 +1,50 @@
+package io.lumeo.s3.auth;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.s3.S3Exception;
+import io.lumeo.s3.S3Exception.Code;
+import io.lumeo.s3.checksum.Checksum;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+
+/// The signatures of a request, of the chunks of its body and of its trailer. Each covers the one
+/// before, so no chunk can be dropped, repeated or moved.
+public final class SignatureChain {
+  private static final HexFormat HEX = HexFormat.of();
+  private static final String HASH_OF_NOTHING = HEX.formatHex(Checksum.SHA256.of(new byte[0]));
+
+  private final SigningKey key;
+  private final String time;
+  private final String scope;
+  private String previous = "";
+
+  /// @param scope `DAY/REGION/s3/aws4_request`
+  SignatureChain(String secret, String time, String scope) {
+    this.key = new SigningKey(secret, scope);
+    this.time = time;
+    this.scope = scope;
+  }
+
+  void begin(byte[] requestSha256, String claimed) throws S3Exception {
+    verify("", HEX.formatHex(requestSha256), claimed);
+  }
+
+  public void chunk(byte[] sha256, String claimed) throws S3Exception {
+    verify(
+        "-PAYLOAD", String.join("\n", previous, HASH_OF_NOTHING, HEX.formatHex(sha256)), claimed);
+  }
+
+  public void trailer(byte[] sha256, String claimed) throws S3Exception {
+    verify("-TRAILER", previous + "\n" + HEX.formatHex(sha256), claimed);
+  }
+
+  private void verify(String kind, String hashes, String claimed) throws S3Exception {
+    var right = key.sign(SigningKey.ALGORITHM + kind, time, scope, hashes);
+    if (!MessageDigest.isEqual(right.getBytes(UTF_8), claimed.getBytes(UTF_8))) {
+      throw Code.SIGNATURE_DOES_NOT_MATCH.because(
+          "the signature is wrong: the secret is not that of the key, or the request was changed on its way");
+    }
+    previous = right;
+  }
+}

@@ -1,0 +1,2 @@
+/// Access keys and AWS Signature Version 4.
+package io.lumeo.s3.auth;

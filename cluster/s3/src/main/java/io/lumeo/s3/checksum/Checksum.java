@@ -1,0 +1,144 @@
+package io.lumeo.s3.checksum;
+
+import io.lumeo.s3.S3Exception;
+import io.lumeo.s3.S3Exception.Code;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.zip.CRC32;
+import java.util.zip.CRC32C;
+
+/// The algorithms of `x-amz-checksum-*`. A value is big-endian, and travels in Base64.
+public enum Checksum {
+  CRC32,
+  CRC32C,
+  CRC64NVME,
+  SHA1,
+  SHA256,
+  SHA512,
+  MD5;
+
+  static final String TYPE_HEADER = "x-amz-checksum-type";
+
+  /// The checksum of an object or a part.
+  ///
+  /// @param text Base64; of a composite one followed by a hyphen and the number of parts
+  public record Value(Checksum algorithm, String text) {
+    public Value(Checksum algorithm, byte[] bytes) {
+      this(algorithm, Base64.getEncoder().encodeToString(bytes));
+    }
+
+    /// The one among headers or metadata.
+    public static Optional<Value> in(Map<String, String> fields) {
+      return Arrays.stream(values())
+          .flatMap(each ->
+              Optional.ofNullable(fields.get(each.header()))
+                  .map(text -> new Value(each, text))
+                  .stream())
+          .findFirst();
+    }
+
+    /// Clients may leave out the number of parts.
+    public boolean isSameAs(Value whole) {
+      return algorithm == whole.algorithm
+          && (whole.text.equals(text) || whole.text.startsWith(text + "-"));
+    }
+
+    public String type() {
+      return text.contains("-") ? "COMPOSITE" : "FULL_OBJECT";
+    }
+
+    public Map<String, String> headers() {
+      return Map.of(algorithm.header(), text, TYPE_HEADER, type());
+    }
+  }
+
+  public static Checksum named(String name) throws S3Exception {
+    return Arrays.stream(values())
+        .filter(each -> each.name().equalsIgnoreCase(name))
+        .findFirst()
+        .orElseThrow(() ->
+            Code.INVALID_REQUEST.because("a checksum is one of " + Arrays.toString(values())));
+  }
+
+  public String header() {
+    return "x-amz-checksum-" + name().toLowerCase(Locale.ROOT);
+  }
+
+  public String element() {
+    return "Checksum" + name();
+  }
+
+  public byte[] of(byte[] bytes) {
+    return begin().digest(bytes);
+  }
+
+  public MessageDigest begin() {
+    return switch (this) {
+      case CRC32 -> new CrcDigest(new CRC32(), Integer.BYTES);
+      case CRC32C -> new CrcDigest(new CRC32C(), Integer.BYTES);
+      case CRC64NVME -> new CrcDigest(new Crc64(), Long.BYTES);
+      case SHA1 -> digest("SHA-1");
+      case SHA256 -> digest("SHA-256");
+      case SHA512 -> digest("SHA-512");
+      case MD5 -> digest("MD5");
+    };
+  }
+
+  /// What joins the values of parts into that of the whole; only a CRC has it.
+  Optional<CrcPolynomial> polynomial() {
+    return switch (this) {
+      case CRC32 -> Optional.of(new CrcPolynomial(0xEDB88320L, Integer.SIZE));
+      case CRC32C -> Optional.of(new CrcPolynomial(0x82F63B78L, Integer.SIZE));
+      case CRC64NVME -> Optional.of(new CrcPolynomial(Crc64.POLYNOMIAL, Long.SIZE));
+      case SHA1, SHA256, SHA512, MD5 -> Optional.empty();
+    };
+  }
+
+  private static MessageDigest digest(String name) {
+    try {
+      return MessageDigest.getInstance(name);
+    } catch (NoSuchAlgorithmException e) {
+      throw new AssertionError("the JDK has " + name, e);
+    }
+  }
+
+  /// A CRC behind the interface of the hashes.
+  private static final class CrcDigest extends MessageDigest {
+    private final java.util.zip.Checksum crc;
+    private final int lengthBytes;
+
+    CrcDigest(java.util.zip.Checksum crc, int lengthBytes) {
+      super("CRC");
+      this.crc = crc;
+      this.lengthBytes = lengthBytes;
+    }
+
+    @Override
+    protected void engineUpdate(byte octet) {
+      crc.update(octet);
+    }
+
+    @Override
+    protected void engineUpdate(byte[] bytes, int from, int count) {
+      crc.update(bytes, from, count);
+    }
+
+    @Override
+    protected byte[] engineDigest() {
+      var all = ByteBuffer.allocate(Long.BYTES).putLong(crc.getValue()).array();
+      crc.reset();
+      return Arrays.copyOfRange(all, Long.BYTES - lengthBytes, Long.BYTES);
+    }
+
+    @Override
+    protected void engineReset() {
+      crc.reset();
+    }
+  }
+}

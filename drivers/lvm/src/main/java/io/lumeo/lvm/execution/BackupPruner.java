@@ -1,0 +1,74 @@
+package io.lumeo.lvm.execution;
+
+import io.lumeo.commands.Command;
+import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.report.GroupRow;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.StateFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributeView;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Deletes expired metadata backups, at most once an hour. The last run is recorded in a marker
+/// file, since each CLI command is a new process.
+///
+/// @param marks the folder of the marks, one a group
+public record BackupPruner(HostCommands host, DriverRules rules, Path marks, InstantSource clock) {
+  private static final Duration LOOKED_FOR_EVERY = Duration.ofHours(1);
+
+  /// Prunes, and adds the result to a change's outcome. A failure to prune does not fail the
+  /// change.
+  public Outcome removeAfter(Outcome outcome, GroupRow group) {
+    try {
+      var mark = marks.resolve(group.uuid());
+      if (isFresh(mark)) {
+        return outcome;
+      }
+      StateFiles.write(mark, "");
+      Files.getFileAttributeView(mark, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+          .setTimes(FileTime.from(clock.instant()), null, null);
+      int removed = remove(group.name());
+      return removed == 0
+          ? outcome
+          : outcome.alsoWith("%d old backups of %s removed".formatted(removed, group.name()));
+    } catch (StorageFailure | IOException e) {
+      return outcome.alsoWith("old backups could not be removed: " + e.getMessage());
+    }
+  }
+
+  private boolean isFresh(Path mark) throws IOException {
+    if (!Files.exists(mark)) {
+      return false;
+    }
+    var now = clock.instant();
+    var last = Files.getLastModifiedTime(mark).toInstant();
+    return !now.isBefore(last) && now.isBefore(last.plus(LOOKED_FOR_EVERY));
+  }
+
+  private int remove(String group) throws StorageFailure {
+    var folder = rules.backupFolder();
+    var listed = host.run(Command.of("ls", "-1", "--", folder.toString()));
+    var old =
+        BackupName.expired(
+            listed.stdout().lines().toList(),
+            group,
+            rules.backupsKept(),
+            rules.backupDays(),
+            clock.instant());
+    if (!old.isEmpty()) {
+      var remove = new ArrayList<>(List.of("rm", "-f", "--"));
+      old.forEach(file -> remove.add(folder.resolve(file).toString()));
+      host.expectSuccess(Command.of(remove));
+    }
+    return old.size();
+  }
+}

@@ -1,0 +1,103 @@
+package io.lumeo.lvm.execution;
+
+import io.lumeo.common.text.Words;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Busy;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageFailure.OutOfSpace;
+import io.lumeo.storage.StorageFailure.Refused;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// Classifies the stderr of a failed LVM command into actionable errors. The first that matches
+/// counts. The wording is the same in lvm2 2.03.16, 2.03.31 and 2.03.40.
+enum LvmError {
+  NO_SPACE("[Ii]nsufficient free space: (?<needed>\\d+) extents? needed, but only (?<free>\\d+)"),
+  /// As lvcreate says it.
+  NO_SPACE_FOR_NEW("insufficient free space \\((?<free>\\d+) extents\\): (?<needed>\\d+) required"),
+  /// There is enough, but not where the allocation policy or the stripes want it.
+  NO_PLACE("Insufficient suitable .*for logical volume [^:]+: (?<needed>\\d+) more required"),
+  NOT_LARGER(
+      "New size given \\(\\d+ extents\\) not larger than existing size|"
+          + "matches existing size|already (?:has|is) "),
+  EXISTS("Logical [Vv]olume \"[^\"]+\" already exists"),
+  ORIGIN_ACTIVE("Snapshot origin volumes can be resized only while inact"),
+  SNAPSHOT_INVALID("Unable to merge invalidated snapshot"),
+  POOL_FULL("free space in thin pool \\S+ reached threshold|is out of data space"),
+  GONE(
+      "Volume group \"[^\"]+\" not found|Failed to find logical volume|Cannot process volume group"),
+  /// The file system is frozen, which LVM must do itself when it suspends the volume.
+  FROZEN("suspend ioctl on .*failed: Device or resource busy"),
+  /// As cryptsetup says it.
+  WRONG_KEY("No key available with this passphrase"),
+  /// With stdin closed, the command assumed no.
+  UNEXPECTED_PROMPT("\\[y/n\\]"),
+  IN_USE("in use|contains a filesystem in use|is used by another|target is busy"),
+  OTHER("");
+
+  private final Pattern wording;
+
+  LvmError(String wording) {
+    this.wording = Pattern.compile(wording);
+  }
+
+  static LvmError of(String stderr) {
+    return Stream.of(values())
+        .filter(error -> error.wording.matcher(stderr).find())
+        .findFirst()
+        .orElse(OTHER);
+  }
+
+  /// The matching failure.
+  ///
+  /// @param what the step that failed, for people
+  /// @param said the command's last error line
+  /// @param extentBytes the group's extent size
+  static StorageFailure failure(String stderr, String what, String said, long extentBytes) {
+    var error = of(stderr);
+    var text = "%s failed: %s".formatted(what, Words.printable(said));
+    return switch (error) {
+      case NO_SPACE, NO_SPACE_FOR_NEW -> {
+        long needed = error.extents(stderr, "needed") * extentBytes;
+        long free = error.extents(stderr, "free") * extentBytes;
+        yield new OutOfSpace(
+            "%s needs %s and the group has %s free; add a device to the group"
+                .formatted(what, Words.bytes(needed), Words.bytes(free)),
+            needed - free);
+      }
+      case NO_PLACE -> {
+        long needed = error.extents(stderr, "needed") * extentBytes;
+        yield new OutOfSpace(
+            "%s needs %s more where its layout and allocation policy let it lie; add a device to the group"
+                .formatted(what, Words.bytes(needed)),
+            needed);
+      }
+      case POOL_FULL -> new OutOfSpace(text + "; extend the thin pool, then plan again", 0);
+      case GONE -> new NotFound(text + "; look at the host again");
+      case IN_USE -> new Busy(text + "; close or unmount it, then plan again");
+      case FROZEN ->
+          new Busy(
+              "%s failed, as the file system is frozen; LVM freezes it by itself, so thaw it (fsfreeze --unfreeze), and plan again"
+                  .formatted(what));
+      case WRONG_KEY ->
+          new CommandFailed(
+              "%s failed, as the key in that file is another one".formatted(what),
+              RemedyAction.UNLOCK_VOLUME
+                  .of("GROUP/NAME", "FILE")
+                  .withInstruction("name the right file with '{command}'"));
+      case ORIGIN_ACTIVE -> new Refused(text + "; remove its snapshots or deactivate it first");
+      case SNAPSHOT_INVALID ->
+          new Refused(text + "; it overflowed and its content is lost, remove it");
+      case UNEXPECTED_PROMPT ->
+          new CommandFailed(
+              text + "; it asked a question that the plan did not foresee, so it was answered no");
+      case NOT_LARGER, EXISTS, OTHER -> new CommandFailed(text);
+    };
+  }
+
+  private long extents(String stderr, String group) {
+    return Long.parseLong(wording.matcher(stderr).results().findFirst().orElseThrow().group(group));
+  }
+}

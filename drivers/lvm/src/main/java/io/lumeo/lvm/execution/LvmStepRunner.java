@@ -1,0 +1,458 @@
+package io.lumeo.lvm.execution;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Commands;
+import io.lumeo.common.Progress;
+import io.lumeo.common.RetryWindow;
+import io.lumeo.common.text.Words;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.inventory.HostState;
+import io.lumeo.lvm.inventory.LvmReader;
+import io.lumeo.lvm.plan.Condition;
+import io.lumeo.lvm.plan.RollBackPlans;
+import io.lumeo.lvm.plan.Step;
+import io.lumeo.lvm.report.GroupRow;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Cancelled;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageFailure.Partial;
+import io.lumeo.storage.StorageFailure.TimedOut;
+import io.lumeo.storage.StorageFailure.Unreachable;
+import io.lumeo.storage.plan.Difference;
+import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.StepFailed;
+import io.lumeo.storage.plan.StepRunner;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// Runs the steps of one plan as commands on a host, and verifies each against the host's state,
+/// which counts for more than the exit status. After a timeout the result is unknown.
+public final class LvmStepRunner implements StepRunner<Step> {
+  /// How long to wait for a volume to be closed: probes by an agent or `blkid` open each volume
+  /// briefly.
+  public static final Duration CLOSE_WAIT = Duration.ofSeconds(3);
+
+  public static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+  private final Commands commands;
+  private final LvmReader reader;
+  private final Draft<Step> draft;
+  private final HostState before;
+  private final List<String> output = new ArrayList<>();
+  private HostState now;
+
+  /// Whether LVM's report is unchanged by this plan since the last read.
+  private boolean fresh = true;
+
+  /// Whether no step has run since then.
+  private boolean newest = true;
+
+  /// Whether a command reported an error although its postcondition holds.
+  private boolean sawError;
+
+  /// @param before the host as it was found; the group's lock is held since before that
+  public LvmStepRunner(Commands commands, LvmReader reader, Draft<Step> draft, HostState before) {
+    this.commands = commands;
+    this.reader = reader;
+    this.draft = draft;
+    this.before = before;
+    this.now = before;
+  }
+
+  /// Rereads only the state that this plan's conditions need.
+  @Override
+  public void look() throws StorageFailure {
+    look(draft.steps().stream().map(Step::done).toList());
+  }
+
+  /// Reads what these conditions need: LVM's report and the contents of some volumes.
+  private void look(List<Condition> conditions) throws StorageFailure {
+    var volumes = toProbe(conditions);
+    boolean isOfContents = fresh && !volumes.isEmpty() && volumes.size() == conditions.size();
+    now = isOfContents ? reader.withContents(now, volumes) : reader.again(before, volumes);
+    var since = toProbe(conditions);
+    if (!volumes.containsAll(since)) {
+      now = reader.withContents(now, since); // this plan has made it just now
+    }
+    fresh = true;
+    newest = true;
+  }
+
+  private Set<String> toProbe(List<Condition> conditions) {
+    var volumes = new HashSet<String>();
+    conditions.forEach(condition -> condition.volumeToProbe(now.report()).ifPresent(volumes::add));
+    return volumes;
+  }
+
+  /// The state after the plan; empty if a step has run since the last read.
+  public Optional<HostState> seen() {
+    return fresh ? Optional.of(now) : Optional.empty();
+  }
+
+  @Override
+  public boolean isRepeated(Step step) {
+    return step.isRepeated();
+  }
+
+  @Override
+  public boolean canBeTakenBack(Step step) {
+    return !step.undo().isEmpty();
+  }
+
+  @Override
+  public boolean isHarmless(Step step) {
+    return step.harmless();
+  }
+
+  /// A started file system growth must be finished, even as the plan's only step.
+  @Override
+  public boolean isToBeEnded(Step step) {
+    return step.fills();
+  }
+
+  @Override
+  public Optional<String> backup(Step step) {
+    return step.backup();
+  }
+
+  @Override
+  public boolean isDone(Step step) {
+    return !step.isRepeated() && step.done().holds(now);
+  }
+
+  @Override
+  public boolean isToBeSeen(Step step) {
+    return step.done() instanceof Condition.Made made ? made.find(now).isPresent() : isDone(step);
+  }
+
+  @Override
+  public boolean isMoot() {
+    return !draft.volumes().isEmpty()
+        && draft.volumes().stream().allMatch(v -> now.report().volume(v).isEmpty())
+        && made().isEmpty();
+  }
+
+  /// A destructive step is checked against fresh state, even if only a backup has run since the
+  /// last read.
+  @Override
+  public Optional<String> hindrance(Step step) throws StorageFailure {
+    boolean isSeen =
+        (step.isDestructive() ? newest : fresh)
+            && now.contents().keySet().containsAll(toProbe(step.requires()));
+    if (!step.requires().isEmpty() && !isSeen) {
+      look(step.requires());
+    }
+    var failing = failing(step);
+    var waiting = new RetryWindow(CLOSE_WAIT, POLL_INTERVAL);
+    while (failing.orElse(null) instanceof Condition.NotInUse && waiting.goesOn()) {
+      look(step.requires());
+      failing = failing(step);
+    }
+    return failing.map(condition -> "it is no longer so that " + condition.words());
+  }
+
+  private Optional<Condition> failing(Step step) {
+    return step.requires().stream().filter(condition -> !condition.holds(now)).findFirst();
+  }
+
+  @Override
+  public void run(Step step, Progress progress) throws StepFailed, StorageFailure {
+    if (step.isPreparation()) {
+      return;
+    }
+    fresh = fresh && (step.harmless() || isToBeEnded(step));
+    newest = false;
+    Optional<CommandResult> result;
+    try {
+      var first = commands.run(command(step, progress));
+      boolean again = step.harmless() && !isGood(step, first) && prepare(step);
+      result = Optional.of(again ? commands.run(command(step, progress)) : first);
+    } catch (CommandFailure.NotStarted e) {
+      throw new StepFailed(
+          new CommandFailed("could not %s: %s".formatted(step.title(), e.getMessage()), e));
+    } catch (CommandFailure e) {
+      result = resultUnseen(step, e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new Cancelled(
+          "%s was interrupted while it wanted to %s; it is unfinished"
+              .formatted(what(), step.title()));
+    }
+    if (result.isPresent()) {
+      check(step, result.get());
+    }
+  }
+
+  private static boolean isGood(Step step, CommandResult result) {
+    return step.goodExits().contains(result.exit());
+  }
+
+  /// Runs the skipped preparation that precedes a step.
+  ///
+  /// @return whether there was one
+  private boolean prepare(Step failed) throws CommandFailure, InterruptedException, StepFailed {
+    int index = draft.steps().indexOf(failed);
+    if (index == 0 || !draft.steps().get(index - 1).isPreparation()) {
+      return false;
+    }
+    var step = draft.steps().get(index - 1);
+    var result = commands.run(Command.of(step.arguments()).within(step.deadline()));
+    if (!isGood(step, result)) {
+      throw new StepFailed(failure(step, result));
+    }
+    return true;
+  }
+
+  /// Repeatable steps may be cut short.
+  private static Command command(Step step, Progress progress) {
+    var deadline =
+        step.done() instanceof Condition.Repeated
+            ? progress.atMost(step.deadline())
+            : step.deadline();
+    var command = Command.of(step.arguments()).within(deadline);
+    return step.input().isEmpty() ? command : command.reading(step.input());
+  }
+
+  /// A command that timed out or was cut off may have succeeded.
+  private Optional<CommandResult> resultUnseen(Step step, CommandFailure failure)
+      throws StorageFailure {
+    var text =
+        "it is not known whether %s could %s: %s; it is unfinished"
+            .formatted(what(), step.title(), failure.getMessage());
+    if (failure instanceof CommandFailure.TimedOut && !step.isRepeated()) {
+      look();
+      if (isDone(step)) {
+        return Optional.empty();
+      }
+    }
+    throw failure instanceof CommandFailure.Unreachable
+        ? new Unreachable(text, failure)
+        : new TimedOut(text);
+  }
+
+  private void check(Step step, CommandResult result) throws StepFailed, StorageFailure {
+    boolean saysYes = isGood(step, result);
+    if (step.done() instanceof Condition.Repeated) {
+      if (!saysYes) {
+        throw new StepFailed(failure(step, result));
+      }
+      // Skips echoed input, and backups, whose file is reported.
+      if (step.input().isEmpty() && backup(step).isEmpty()) {
+        result
+            .stdout()
+            .lines()
+            .map(Words::printable)
+            .filter(l -> !l.isBlank())
+            .forEach(output::add);
+      }
+      return;
+    }
+    look(List.of(step.done()));
+    boolean isSo = step.done().holds(now);
+    if (!saysYes && (!isSo || step.done() instanceof Condition.Made)) {
+      throw new StepFailed(failure(step, result));
+    }
+    sawError |= !saysYes;
+    if (!isSo) {
+      throw new StepFailed(
+          new CommandFailed(
+              "%s says it succeeded, and it is not so that %s; %s"
+                  .formatted(
+                      step.arguments().getFirst().equals("lvm")
+                          ? step.arguments().get(1)
+                          : step.arguments().getFirst(),
+                      step.done().words(),
+                      result.complaint().isEmpty()
+                          ? "look at the host"
+                          : "it says: " + Words.printable(result.complaint()))));
+    }
+  }
+
+  private StorageFailure failure(Step step, CommandResult result) {
+    long extentBytes =
+        now.report()
+            .group(draft.plan().pool())
+            .map(group -> group.group().extentBytes())
+            .orElse(0L);
+    return LvmError.failure(result.stderr(), step.title(), result.complaint(), extentBytes);
+  }
+
+  @Override
+  public void takeBack(Step step) throws StorageFailure {
+    fresh = false;
+    var undo = Command.of(step.undo()).within(step.deadline());
+    var result = new HostCommands(commands).run(undo);
+    if (step.done() instanceof Condition.Made made
+        && made.kind() == Condition.Kind.CLASSIC_SNAPSHOT) {
+      removeLeftoverRealDevice();
+    }
+    look();
+    if (isToBeSeen(step)) {
+      throw new Partial(
+          "%s is half done, and it could not be taken back that %s: %s; the plan can be finished"
+              .formatted(what(), step.done().words(), Words.printable(result.complaint())),
+          new HostCommands(commands).failed(undo, result));
+    }
+  }
+
+  /// If a frozen file system kept the origin from being suspended, LVM leaves its `-real` device
+  /// behind, which blocks deactivating the group. The kernel removes none that is in use.
+  private void removeLeftoverRealDevice() throws StorageFailure {
+    var origin = now.report().volume(draft.plan().change().subject());
+    if (origin.isPresent()) {
+      var device = origin.get().deviceMapperPath().replace("/dev/mapper/", "") + "-real";
+      new HostCommands(commands).run(Command.of("dmsetup", "remove", device));
+    }
+  }
+
+  @Override
+  public Optional<String> damage() throws StorageFailure {
+    if (draft.steps().stream().noneMatch(step -> step.isDestructive() && !step.harmless())) {
+      return Optional.empty();
+    }
+    return rejectedTransaction().or(this::failedMerge);
+  }
+
+  private Optional<String> failedMerge() {
+    for (var step : draft.steps()) {
+      if (step.done() instanceof Condition.Merging merge && hasFailed(merge)) {
+        return Optional.of(
+            "the merge of %s has failed, and its origin may be unreadable; keep all its snapshots, read the kernel's log and run: %s"
+                .formatted(merge.name(), RemedyAction.DIAGNOSE.of().command()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /// LVM hides the snapshot whether its merge waits or has failed.
+  private boolean hasFailed(Condition.Merging merge) {
+    var uuid = draft.plan().change().subject();
+    var origin = now.report().volume(uuid).orElse(null);
+    boolean wasActive = before.report().volume(uuid).filter(VolumeRow::active).isPresent();
+    if (origin == null || origin.mergeFailed() || (wasActive && !origin.active())) {
+      return true;
+    }
+    return now.report()
+        .volume(merge.group(), merge.name())
+        .filter(snapshot ->
+            snapshot.mergeFailed()
+                || snapshot.snapshotInvalid()
+                || (sawError && !origin.open().isYes()))
+        .isPresent();
+  }
+
+  /// LVM's report shows a thin volume as removed even if its pool has rejected the deletion.
+  private Optional<String> rejectedTransaction() throws StorageFailure {
+    var pools =
+        draft.volumes().stream()
+            .flatMap(uuid -> before.report().volume(uuid).stream())
+            .map(VolumeRow::poolUuid)
+            .distinct()
+            .toList();
+    for (var pool : pools) {
+      // The kernel status in `now` is from before the plan, so a mismatch there only means a
+      // change.
+      if (!before.hasTransactionMismatch(pool)
+          && now.hasTransactionMismatch(pool)
+          && reader.readOutline().hasTransactionMismatch(pool)) {
+        return now.report()
+            .volume(pool)
+            .map(row ->
+                "%s has rejected a change that LVM has recorded, so their transaction ids differ; keep its volumes active and run: %s"
+                    .formatted(row.fullName(), RemedyAction.DIAGNOSE.of().command()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  @Override
+  public Collection<String> made() {
+    var made = new ArrayList<String>();
+    for (var step : draft.steps()) {
+      if (step.done() instanceof Condition.Made condition) {
+        condition.find(now).ifPresent(volume -> made.add(volume.uuid()));
+      }
+    }
+    return made;
+  }
+
+  /// The observed change in the group's free space, and the commands' output.
+  @Override
+  public List<String> effects() {
+    var effects = new ArrayList<String>();
+    var then = before.report().group(draft.plan().pool());
+    var since = now.report().group(draft.plan().pool());
+    if (then.isPresent() && since.isPresent()) {
+      difference(then.get().group(), since.get().group()).ifPresent(effects::add);
+    }
+    effects.addAll(output);
+    return effects;
+  }
+
+  @Override
+  public Difference difference() {
+    return Difference.between(sizes(before), sizes(now));
+  }
+
+  private SortedMap<String, Long> sizes(HostState look) {
+    var sizes = new TreeMap<String, Long>();
+    look.report()
+        .group(draft.plan().pool())
+        .ifPresent(group -> {
+          sizes.put(Difference.SEQUENCE, group.group().sequence());
+          for (var volume : group.volumes()) {
+            if (!volume.hidden()) {
+              sizes.put(volume.uuid(), volume.sizeBytes());
+            }
+            if (volume.metadataBytes() > 0) {
+              sizes.put(volume.uuid() + " metadata", volume.metadataBytes());
+            }
+          }
+        });
+    return sizes;
+  }
+
+  private static Optional<String> difference(GroupRow then, GroupRow since) {
+    long free = since.freeExtents() - then.freeExtents();
+    return free == 0
+        ? Optional.empty()
+        : Optional.of(
+            "%s: %d extents (%s) %s than before"
+                .formatted(
+                    since.name(),
+                    Math.abs(free),
+                    Words.bytes(Math.abs(free) * since.extentBytes()),
+                    free < 0 ? "less free" : "more free"));
+  }
+
+  @Override
+  public List<String> pending() {
+    var waiting = new ArrayList<String>();
+    for (var step : draft.steps()) {
+      if (step.done() instanceof Condition.Merging(var group, var name)) {
+        // LVM hides a snapshot whose merge waits for the origin.
+        now.report()
+            .volume(group, name)
+            .filter(VolumeRow::hidden)
+            .map(snapshot -> RollBackPlans.completion(snapshot.group() + "/" + snapshot.origin()))
+            .ifPresent(waiting::add);
+      }
+    }
+    return waiting;
+  }
+
+  private String what() {
+    return "plan " + draft.plan().id();
+  }
+}

@@ -1,0 +1,2 @@
+/// Runs the steps of plans, and keeps backups of LVM's metadata.
+package io.lumeo.lvm.execution;

@@ -1,0 +1,100 @@
+package io.lumeo.lvm.health;
+
+import io.lumeo.commands.Command;
+import io.lumeo.common.text.Words;
+import io.lumeo.lvm.inventory.BlockProbe;
+import io.lumeo.lvm.inventory.CommandCache;
+import io.lumeo.lvm.inventory.ContentReader;
+import io.lumeo.lvm.inventory.HostState;
+import io.lumeo.lvm.plan.Step;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.storage.StorageFailure;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// Finds boot-time references to a volume by UUID or label, which an active snapshot would match
+/// too.
+///
+/// Only a warning is possible. LVM activates a classic snapshot with its origin regardless of
+/// flags. Its lower udev link priority helps only once both devices exist, and not for `blkid`. A
+/// merge would copy a new UUID to the origin.
+public record BootReferences(CommandCache cache) {
+  private static final Command LINES =
+      Command.of(
+              List.of(
+                  "grep -H -s -i -e uuid -e label -- /etc/fstab /etc/crypttab /proc/cmdline"
+                      .split(" ", -1)))
+          .within(Step.SHORT);
+
+  /// A line that is no comment, behind the name of its file.
+  private static final Pattern LINE = Pattern.compile("([^:]+):\\s*+([^#].*)");
+
+  /// The reference to each volume that has a twin at boot, by the uuid of the volume.
+  public Map<String, String> ambiguous(HostState state) throws StorageFailure {
+    var found = new HashMap<String, String>();
+    for (var group : state.report().groups()) {
+      var origins =
+          group.volumes().stream()
+              .filter(copy -> !copy.hidden() && !copy.isReplacement() && !copy.origin().isEmpty())
+              .flatMap(copy ->
+                  group.volume(copy.origin()).stream()
+                      .filter(origin -> isTwinAtBoot(state, copy, origin)))
+              .distinct()
+              .toList();
+      for (var origin : origins) {
+        of(origin).ifPresent(reference -> found.put(origin.uuid(), reference));
+      }
+    }
+    return found;
+  }
+
+  private static boolean isTwinAtBoot(HostState state, VolumeRow copy, VolumeRow origin) {
+    if (copy.isClassicSnapshot()) {
+      return !copy.snapshotInvalid();
+    }
+    var uuid = state.content(copy.uuid()).map(HostState.Content::uuid).filter(id -> !id.isEmpty());
+    return !copy.skipsActivation()
+        && uuid.isPresent()
+        && uuid.equals(state.content(origin.uuid()).map(HostState.Content::uuid));
+  }
+
+  /// Such as `LABEL=data in /etc/fstab`. Empty also for a volume that cannot be read now.
+  public Optional<String> of(VolumeRow volume) throws StorageFailure {
+    var device = volume.path();
+    if (device == null || !ContentReader.canBeProbed(volume)) {
+      return Optional.empty();
+    }
+    // A non-zero status only means no match or a missing file.
+    var lines = cache.run(LINES, _ -> true).stdout();
+    if (lines.lines().noneMatch(LINE.asMatchPredicate())) {
+      return Optional.empty();
+    }
+    var probed = cache.run(BlockProbe.command(List.of(device))).stdout();
+    return in(lines, BlockProbe.parse(probed).getOrDefault(device, BlockProbe.NOTHING));
+  }
+
+  static Optional<String> in(String lines, BlockProbe probe) {
+    return Stream.of("UUID", "LABEL")
+        .flatMap(tag -> filesThatName(lines, tag, probe.values().getOrDefault(tag, "")))
+        .findFirst();
+  }
+
+  private static Stream<String> filesThatName(String lines, String tag, String value) {
+    var lower = tag.toLowerCase(Locale.ROOT);
+    var reference =
+        Pattern.compile(
+            "(?:\\b%s=\"?|/by-%s/|luks\\.%s=(?:luks-)?)%s(?:[\"\\s,]|$)"
+                .formatted(tag, lower, lower, Pattern.quote(value)));
+    return lines
+        .lines()
+        .map(line -> LINE.matcher(line.replace("\\040", " ").replace("\\x20", " ")))
+        .filter(line -> !value.isEmpty() && line.matches())
+        .filter(line -> reference.matcher(line.group(2)).find())
+        .map(line -> Words.printable("%s=%s in %s".formatted(tag, value, line.group(1))));
+  }
+}

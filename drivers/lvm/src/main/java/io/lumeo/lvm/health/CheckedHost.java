@@ -1,0 +1,78 @@
+package io.lumeo.lvm.health;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toMap;
+
+import io.lumeo.lvm.inventory.HostState;
+import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.problem.Remedy;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.plan.Change;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/// A host's state and its inventory, indexed by uuid for the checks: it may have thousands of
+/// volumes.
+public record CheckedHost(
+    Advisor advisor,
+    HostState state,
+    Map<String, VolumeRow> rows,
+    Map<String, Volume> volumes,
+    Map<String, List<Volume>> volumesByPool) {
+  public static CheckedHost of(Advisor advisor, HostState state) {
+    // A copied group has the volume uuids of its original.
+    var volumes = advisor.inventory().volumes();
+    return new CheckedHost(
+        advisor,
+        state,
+        state.report().volumes().collect(toMap(VolumeRow::uuid, row -> row, (one, _) -> one)),
+        volumes.stream().collect(toMap(Volume::uuid, volume -> volume, (one, _) -> one)),
+        volumes.stream().collect(groupingBy(Volume::pool)));
+  }
+
+  public Inventory inventory() {
+    return advisor.inventory();
+  }
+
+  /// LVM's report of a volume or thin pool of the inventory.
+  public VolumeRow row(String uuid) {
+    return Objects.requireNonNull(rows.get(uuid), uuid);
+  }
+
+  /// LVM's report of the group that a pool of the inventory is, or lies in.
+  public LvmReport.Group group(Pool pool) {
+    return state.report().group(inventory().outermost(pool).uuid()).orElseThrow();
+  }
+
+  /// The extent size of a volume's group; 0 if LVM does not tell it.
+  long extentBytes(Volume volume) {
+    return inventory()
+        .pool(volume.pool())
+        .map(pool -> inventory().outermost(pool).unitBytes())
+        .orElse(0L);
+  }
+
+  List<Volume> volumesIn(Pool pool) {
+    return volumesByPool.getOrDefault(pool.uuid(), List.of());
+  }
+
+  Optional<Volume> originOf(Volume snapshot) {
+    return Optional.ofNullable(volumes.get(String.valueOf(snapshot.origin())));
+  }
+
+  /// A command that only looks, to be run on this host.
+  Remedy look(String command) {
+    return advisor.look(command);
+  }
+
+  /// The advice to do a task for the group, pool or volume of that uuid.
+  List<Remedy> maintain(String uuid, Change.Maintenance task) {
+    return advisor.propose(new Change.Maintain(uuid, task));
+  }
+}

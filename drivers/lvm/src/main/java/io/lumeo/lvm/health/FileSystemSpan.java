@@ -1,0 +1,172 @@
+package io.lumeo.lvm.health;
+
+import io.lumeo.commands.Command;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.inventory.BlockProbe;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Reads the exact size of file systems, to detect a volume that was extended without its file
+/// system. `statfs` is no use: ext4 leaves out its tables and XFS its log.
+public final class FileSystemSpan {
+  private static final Duration DEADLINE = Duration.ofSeconds(20);
+  private static final Duration BATCH_DEADLINE = Duration.ofMinutes(1);
+
+  /// From this many on, superblocks are read directly: 200 processes take as long as the rest of an
+  /// inventory.
+  private static final int MANY = 16;
+
+  private static final Pattern EXT_BLOCKS = Pattern.compile("(?m)^Block count:\\s+(\\d+)$");
+  private static final Pattern EXT_BLOCK_BYTES = Pattern.compile("(?m)^Block size:\\s+(\\d+)$");
+  private static final Pattern XFS_DATA =
+      Pattern.compile("(?m)^data\\s+=\\s*bsize=(\\d+)\\s+blocks=(\\d+)");
+
+  private FileSystemSpan() {}
+
+  /// Whether this class knows the type.
+  public static boolean knows(String type) {
+    return isExt(type) || type.equals("xfs");
+  }
+
+  private static boolean isExt(String type) {
+    return type.matches("ext[234]");
+  }
+
+  /// A file system to measure.
+  ///
+  /// @param path the device, or the mount point of a mounted XFS, whose superblock on the device
+  ///   may be old
+  public record Query(String type, String path, boolean isMountPoint) {
+    private Command command() {
+      return Command.of(Stream.concat(tool().stream(), Stream.of(path)).toList()).within(DEADLINE);
+    }
+
+    /// `xfs_info` cannot find a mount point with a tab or line feed in its name, as its table
+    /// escapes them; `xfs_spaceman`, which it runs, can.
+    private List<String> tool() {
+      if (isExt(type)) {
+        return List.of("dumpe2fs", "-h");
+      }
+      return isMountPoint ? List.of("xfs_spaceman", "-c", "info") : List.of("xfs_info");
+    }
+
+    private OptionalLong parse(String output) {
+      return isExt(type) ? ext(output) : xfs(output);
+    }
+  }
+
+  /// The sizes that can be read. Queries are batched, since each command costs three processes and
+  /// possibly a round trip; unanswered ones are retried alone. For very many, superblocks are read.
+  public static Map<Query, Long> ask(HostCommands host, List<Query> queries) throws StorageFailure {
+    var sizes = new HashMap<>(fromSuperblocks(host, queries));
+    var byTool =
+        queries.stream()
+            .distinct()
+            .filter(query -> !sizes.containsKey(query))
+            .collect(Collectors.groupingBy(Query::tool, LinkedHashMap::new, Collectors.toList()));
+    for (var alike : byTool.values()) {
+      for (var some : BlockProbe.batches(alike)) {
+        sizes.putAll(some.size() > 1 ? together(host, some) : Map.of());
+        for (var query : some) {
+          if (!sizes.containsKey(query)) {
+            alone(host, query).ifPresent(span -> sizes.put(query, span));
+          }
+        }
+      }
+    }
+    return sizes;
+  }
+
+  private static Map<Query, Long> fromSuperblocks(HostCommands host, List<Query> queries)
+      throws StorageFailure {
+    var onDevices = queries.stream().filter(query -> !query.isMountPoint()).toList();
+    if (onDevices.size() < MANY) {
+      return Map.of();
+    }
+    var devices = onDevices.stream().map(Query::path).distinct().toList();
+    var superblocks = new HashMap<String, Superblock>();
+    for (var some : BlockProbe.batches(devices)) {
+      superblocks.putAll(Superblock.read(host, some));
+    }
+    var sizes = new HashMap<Query, Long>();
+    for (var query : onDevices) {
+      var superblock = superblocks.get(query.path());
+      var span = superblock == null ? OptionalLong.empty() : superblock.span(query.type());
+      span.ifPresent(bytes -> sizes.put(query, bytes));
+    }
+    return sizes;
+  }
+
+  /// `find` prints each path, then runs the tool on it. The tool's output includes an untrusted
+  /// label, so if a path appears twice the whole output is rejected.
+  private static Map<Query, Long> together(HostCommands host, List<Query> queries)
+      throws StorageFailure {
+    var arguments = new ArrayList<>(List.of("find"));
+    queries.forEach(query -> arguments.add(query.path()));
+    arguments.addAll(List.of("-maxdepth", "0", "-print", "-exec"));
+    arguments.addAll(queries.getFirst().tool());
+    arguments.addAll(List.of("{}", ";"));
+    try {
+      // Its status says only whether any of them went wrong.
+      var output = host.run(Command.of(arguments).within(BATCH_DEADLINE)).stdout();
+      var byPath = queries.stream().collect(Collectors.toMap(Query::path, q -> q, (a, b) -> a));
+      return sizes(output, byPath);
+    } catch (StorageFailure.CommandFailed noFind) {
+      return Map.of();
+    }
+  }
+
+  private static Map<Query, Long> sizes(String output, Map<String, Query> byPath) {
+    var texts = new HashMap<Query, StringBuilder>();
+    var text = new StringBuilder();
+    for (var line : output.lines().toList()) {
+      var query = byPath.get(line);
+      if (query == null) {
+        text.append(line).append('\n');
+      } else {
+        text = new StringBuilder();
+        if (texts.put(query, text) != null) {
+          return Map.of();
+        }
+      }
+    }
+    var sizes = new HashMap<Query, Long>();
+    texts.forEach(
+        (query, said) -> query.parse(said.toString()).ifPresent(span -> sizes.put(query, span)));
+    return sizes;
+  }
+
+  /// Empty if the tool is missing or cannot tell.
+  private static OptionalLong alone(HostCommands host, Query query) throws StorageFailure {
+    try {
+      var result = host.run(query.command());
+      return result.succeeded() ? query.parse(result.stdout()) : OptionalLong.empty();
+    } catch (StorageFailure.CommandFailed noSuchTool) {
+      return OptionalLong.empty();
+    }
+  }
+
+  static OptionalLong ext(String output) {
+    var blocks = EXT_BLOCKS.matcher(output);
+    var bytes = EXT_BLOCK_BYTES.matcher(output);
+    return blocks.find() && bytes.find()
+        ? OptionalLong.of(Long.parseLong(blocks.group(1)) * Long.parseLong(bytes.group(1)))
+        : OptionalLong.empty();
+  }
+
+  static OptionalLong xfs(String output) {
+    var data = XFS_DATA.matcher(output);
+    return data.find()
+        ? OptionalLong.of(Long.parseLong(data.group(1)) * Long.parseLong(data.group(2)))
+        : OptionalLong.empty();
+  }
+}

@@ -1,0 +1,111 @@
+package io.lumeo.lvm.health;
+
+import static io.lumeo.common.text.Words.quoted;
+import static io.lumeo.problem.Remedy.manual;
+
+import io.lumeo.lvm.execution.LvmBackups;
+import io.lumeo.lvm.inventory.InventoryMapping;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.health.ProblemCollector;
+import io.lumeo.storage.plan.Change.Maintenance;
+import java.util.List;
+
+/// What can be wrong with LVM on a host: its daemon, its backups, and moves that have not ended.
+record HostChecks(CheckedHost host, LvmBackups backups, ProblemCollector problems) {
+  /// Each change of a group adds files to the archive, and LVM reads all their names.
+  private static final int ARCHIVED_FILES = 5_000;
+
+  void run() {
+    daemon();
+    for (var pool : host.inventory().pools()) {
+      if (!pool.isThin()) {
+        backup(pool);
+        moves(pool);
+      }
+    }
+    backupSettings();
+  }
+
+  // --- the daemon
+
+  private void daemon() {
+    var settings = host.state().settings();
+    boolean wanted =
+        settings.snapshots().on()
+            || host.inventory().pools().stream().anyMatch(pool -> pool.selfExtension() != null);
+    if (!wanted || (settings.monitoring() && settings.monitorAlive())) {
+      return;
+    }
+    problems.add(
+        ProblemCode.MONITOR_NOT_RUNNING,
+        host.inventory().system(),
+        settings.monitorAlive()
+            ? "LVM is to extend things by itself, and activation/monitoring is 0"
+            : "LVM is to extend things by itself, and dmeventd does not run",
+        settings.monitorAlive()
+            ? List.of(manual("Set activation/monitoring to 1 in lvm.conf."))
+            : List.of(
+                manual("Enable and restart the service lvm2-monitor."),
+                host.look("systemctl status lvm2-monitor")));
+  }
+
+  // --- backups of LVM's metadata
+
+  private void backupSettings() {
+    if (host.state().report().groups().isEmpty()) {
+      return;
+    }
+
+    if (!backups.enabled()) {
+      problems.add(
+          ProblemCode.BACKUPS_OFF,
+          host.inventory().system(),
+          "LVM keeps no backups of its metadata: backup/backup is 0",
+          List.of(manual("Set backup/backup to 1 in lvm.conf.")));
+    }
+    if (backups.archivedFiles() > ARCHIVED_FILES) {
+      problems.add(
+          ProblemCode.ARCHIVE_CROWDED,
+          backups.archiveFolder(),
+          "%d files lie in %s".formatted(backups.archivedFiles(), backups.archiveFolder()),
+          List.of(manual("Lower backup/retain_days in lvm.conf, or delete the older files.")));
+    }
+  }
+
+  private void backup(Pool group) {
+    boolean usable =
+        InventoryMapping.canBeChanged(
+            host.group(group).group(), host.state().settings().systemId());
+    if (!backups.enabled() || !usable) {
+      return;
+    }
+    var sequence = backups.sequences().get(group.name());
+    if (sequence != null && sequence >= group.sequence()) {
+      return;
+    }
+    problems.add(
+        ProblemCode.BACKUP_OUTDATED,
+        group,
+        sequence == null
+            ? "there is no backup of the metadata of group %s in %s"
+                .formatted(group.name(), backups.folder())
+            : "the backup of the metadata of group %s is at sequence %d and the group at %d"
+                .formatted(group.name(), sequence, group.sequence()),
+        host.maintain(group.uuid(), Maintenance.BACKUP));
+  }
+
+  private void moves(Pool group) {
+    var moves = host.group(group).volumes().stream().filter(row -> row.attributes().isMove());
+    for (var move : moves.map(VolumeRow::name).toList()) {
+      problems.add(
+          ProblemCode.MOVE_UNFINISHED,
+          group,
+          "data are being moved in group %s (%s)".formatted(group.name(), move),
+          List.of(
+              host.look("lvs -a -o+copy_percent " + quoted(group.name())),
+              manual("A move that was cut short is resumed or aborted; see pvmove(8).")));
+    }
+  }
+}

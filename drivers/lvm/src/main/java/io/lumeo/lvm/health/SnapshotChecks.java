@@ -1,0 +1,156 @@
+package io.lumeo.lvm.health;
+
+import static io.lumeo.common.text.Words.quoted;
+import static io.lumeo.problem.Remedy.manual;
+
+import io.lumeo.lvm.inventory.LvmSettings;
+import io.lumeo.lvm.plan.CowStore;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.ProblemCollector;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Change.Maintenance;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// The checks of snapshots that need what only LVM knows.
+///
+/// @param ambiguousAtBoot as in [Checkup]
+record SnapshotChecks(
+    CheckedHost host, Map<String, String> ambiguousAtBoot, ProblemCollector problems) {
+  void run() {
+    for (var volume : host.inventory().volumes()) {
+      if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT && !hasFailedToMerge(volume)) {
+        classic(volume);
+      }
+      if (volume.isSnapshot()) {
+        merging(volume);
+      }
+      Optional.ofNullable(ambiguousAtBoot.get(volume.uuid()))
+          .ifPresent(reference -> ambiguous(volume, reference));
+    }
+  }
+
+  // --- classic snapshots
+
+  /// It holds what its origin still lacks: nobody is to remove it as lost.
+  private boolean hasFailedToMerge(Volume snapshot) {
+    return host.row(snapshot.uuid()).mergeFailed();
+  }
+
+  private void classic(Volume snapshot) {
+    var state = snapshot.health().state();
+    if (state == Health.State.INVALID || state == Health.State.FAILED) {
+      problems.add(ProblemCode.SNAPSHOT_INVALID, snapshot, snapshot.health().reason(), List.of());
+      return;
+    }
+    var store = snapshot.data();
+    if (store != null) {
+      store(snapshot, store);
+    }
+    host.originOf(snapshot)
+        .filter(origin -> origin.kind() == Volume.Kind.THIN)
+        .ifPresent(origin -> ofThin(snapshot, origin));
+  }
+
+  private void store(Volume snapshot, Usage store) {
+    long extent = host.extentBytes(snapshot);
+    long largest =
+        extent == 0 ? 0 : CowStore.of(host.row(snapshot.uuid()), extent).largestExtents() * extent;
+    if (largest > 0 && store.sizeBytes() >= largest) {
+      // Every block of the origin fits into it.
+      problems.ruleOut(ProblemCode.SNAPSHOT_FULL, snapshot.uuid());
+    } else {
+      notExtended(snapshot, store, largest);
+    }
+  }
+
+  private void notExtended(Volume snapshot, Usage store, long largest) {
+    boolean monitored = host.row(snapshot.uuid()).monitored();
+    var settings = host.state().settings();
+    if (settings.snapshots().on() && settings.monitorAlive() && monitored) {
+      return;
+    }
+    var name = name(snapshot);
+    var advice =
+        settings.snapshots().on()
+            ? host.maintain(snapshot.uuid(), Maintenance.MONITOR)
+            : host.advisor().extendStore(snapshot, largest - store.sizeBytes());
+    problems.add(
+        ProblemCode.SNAPSHOT_NOT_EXTENDED,
+        snapshot,
+        "nothing extends the store of snapshot %s: %s".formatted(name, whyNot(settings, monitored)),
+        advice);
+  }
+
+  private static String whyNot(LvmSettings settings, boolean monitored) {
+    if (!settings.snapshots().on()) {
+      return "activation/snapshot_autoextend_threshold is 100";
+    }
+    return settings.monitorAlive() && !monitored
+        ? "dmeventd was not told to watch it"
+        : "dmeventd does not run";
+  }
+
+  private void ofThin(Volume snapshot, Volume origin) {
+    var name = name(snapshot);
+    problems.add(
+        ProblemCode.CLASSIC_SNAPSHOT_OF_THIN,
+        snapshot,
+        "%s is a classic snapshot of the thin volume %s".formatted(name, name(origin)),
+        host.advisor().remove(snapshot));
+  }
+
+  // --- all snapshots
+
+  private void ambiguous(Volume origin, String reference) {
+    var name = name(origin);
+    problems.add(
+        ProblemCode.AMBIGUOUS_AT_BOOT,
+        origin,
+        "%s matches both %s and a snapshot or clone that is activated at boot"
+            .formatted(reference, name),
+        List.of(manual("Name the volume there by its path, /dev/%s.".formatted(name))));
+  }
+
+  private void merging(Volume snapshot) {
+    var row = host.row(snapshot.uuid());
+    if (row.mergeFailed() || Diagnosis.isMerging(row)) {
+      Stream.of(
+              ProblemCode.SNAPSHOT_INVALID, ProblemCode.VOLUME_FAILED, ProblemCode.VOLUME_DEGRADED)
+          .forEach(code -> problems.ruleOut(code, snapshot.uuid()));
+    }
+    if (row.mergeFailed()) {
+      problems.ruleOut(ProblemCode.SNAPSHOT_FULL, snapshot.uuid());
+      problems.add(
+          ProblemCode.MERGE_FAILED,
+          snapshot,
+          snapshot.health().reason(),
+          List.of(
+              host.look("dmesg"),
+              host.look("lvs -a -o+lv_merge_failed,origin " + quoted(row.group()))));
+    } else if (Diagnosis.isMerging(row)) {
+      mergeWaits(snapshot);
+    }
+  }
+
+  private void mergeWaits(Volume snapshot) {
+    var origin = host.originOf(snapshot);
+    problems.add(
+        ProblemCode.MERGE_WAITING,
+        snapshot,
+        "snapshot %s is to be merged into %s, and is not yet"
+            .formatted(name(snapshot), origin.map(this::name).orElse("its origin")),
+        origin
+            .map(volume -> host.advisor().propose(new Change.Activate(volume.uuid(), true)))
+            .orElse(List.of()));
+  }
+
+  private String name(Volume volume) {
+    return host.inventory().nameOf(volume);
+  }
+}

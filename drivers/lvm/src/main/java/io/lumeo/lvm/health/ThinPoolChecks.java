@@ -1,0 +1,201 @@
+package io.lumeo.lvm.health;
+
+import static io.lumeo.common.text.Words.percent;
+import static io.lumeo.common.text.Words.quoted;
+import static io.lumeo.common.text.Words.roughBytes;
+import static io.lumeo.problem.Remedy.manual;
+
+import io.lumeo.lvm.report.TargetStatus;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.ProblemCollector;
+import io.lumeo.storage.plan.Change;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The checks of thin pools that need what only LVM knows.
+record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
+  void run() {
+    for (var pool : host.inventory().pools()) {
+      if (pool.isThin() && isOurs(pool)) {
+        health(pool);
+        growth(pool);
+        transactionId(pool);
+        spare(pool);
+        settings(pool);
+      } else if (pool.isThin()) {
+        problems.ruleOut(ProblemCode.POOL_NOT_WATCHED, pool.uuid());
+        problems.ruleOut(ProblemCode.POOL_METADATA_FILLS_FIRST, pool.uuid());
+      }
+    }
+  }
+
+  /// What is exported or another host's is inactive here as it should be.
+  private boolean isOurs(Pool pool) {
+    return group(pool).health().state() != Health.State.UNKNOWN;
+  }
+
+  /// A pool's health does not tell a mark for a check from a lost mirror or from full metadata.
+  private void health(Pool pool) {
+    var reason = pool.health().reason();
+    var state = pool.health().state();
+    boolean isMarked = host.state().needsCheck(host.row(pool.uuid()));
+    if (state == Health.State.UNKNOWN) {
+      problems.add(
+          ProblemCode.POOL_INACTIVE,
+          pool,
+          reason,
+          List.of(
+              manual(
+                  "It starts when one of its volumes is activated. If that fails, see \"A pool's metadata is damaged\" in the handbook.")));
+    } else if (isMarked && (state == Health.State.DEGRADED || state == Health.State.READ_ONLY)) {
+      problems.add(ProblemCode.POOL_NEEDS_CHECK, pool, reason, List.of());
+      problems.ruleOut(ProblemCode.POOL_READ_ONLY, pool.uuid());
+    } else if (state == Health.State.DEGRADED) {
+      problems.add(
+          ProblemCode.VOLUME_DEGRADED, pool, reason, VolumeChecks.redundancy(host, name(pool)));
+      problems.ruleOut(ProblemCode.POOL_NEEDS_CHECK, pool.uuid());
+    }
+  }
+
+  // --- who makes it larger
+
+  private void growth(Pool pool) {
+    long promised = promisedBytes(pool);
+    var self = pool.selfExtension();
+    if (self == null) {
+      nobodyExtends(pool, promised);
+      return;
+    }
+    if (!host.state().settings().monitorAlive()) {
+      problems.ruleOut(ProblemCode.POOL_NOT_WATCHED, pool.uuid()); // that is told once, of the host
+    }
+    if (self.watched() && pool.data().ratio() * 100 > self.thresholdPercent() + 2) {
+      overdue(pool, self);
+    }
+
+    overPromised(pool, promised);
+  }
+
+  private long promisedBytes(Pool pool) {
+    return host.volumesIn(pool).stream()
+        .filter(volume -> volume.kind() == Volume.Kind.THIN)
+        .mapToLong(Volume::sizeBytes)
+        .sum();
+  }
+
+  private void nobodyExtends(Pool pool, long promised) {
+    if (promised <= pool.data().sizeBytes()) {
+      return;
+    }
+    problems.add(
+        ProblemCode.POOL_OVER_PROVISIONED,
+        pool,
+        "pool %s has %s and has promised %s to its volumes, and LVM does not extend it"
+            .formatted(name(pool), roughBytes(pool.data().sizeBytes()), roughBytes(promised)),
+        host.advisor()
+            .propose(
+                new Change.SetSelfExtension(
+                    pool.uuid(), new Pool.SelfExtension(70, 20, true, null))));
+  }
+
+  private void overdue(Pool pool, Pool.SelfExtension self) {
+    problems.add(
+        ProblemCode.POOL_NOT_EXTENDED,
+        pool,
+        "pool %s is %s full and LVM should have extended it at %d %%"
+            .formatted(name(pool), percent(pool.data().ratio()), self.thresholdPercent()),
+        Stream.concat(
+                host.advisor().extendData(pool).stream(),
+                Stream.of(host.look("journalctl -u dm-event")))
+            .toList());
+  }
+
+  private void overPromised(Pool pool, long promised) {
+    long reachable = pool.data().sizeBytes() + group(pool).data().freeBytes();
+    if (promised > reachable) {
+      problems.add(
+          ProblemCode.POOL_OVER_PROVISIONED,
+          pool,
+          true,
+          "pool %s has promised %s to its volumes, and with all of its group it has %s"
+              .formatted(name(pool), roughBytes(promised), roughBytes(reachable)),
+          host.advisor().addDevice(group(pool)));
+    }
+  }
+
+  // --- settings and metadata
+
+  private void settings(Pool pool) {
+    var name = name(pool);
+    if (host.row(pool.uuid()).discards().equals("ignore")) {
+      problems.add(
+          ProblemCode.DISCARDS_IGNORED,
+          pool,
+          "pool %s ignores discards".formatted(name),
+          host.advisor().propose(new Change.SetDiscards(pool.uuid(), "passdown")));
+    }
+    if (host.state().status().get(pool.uuid()) instanceof TargetStatus.ThinPool running
+        && running.metadataSnapshotHeld()) {
+      problems.add(
+          ProblemCode.METADATA_SNAPSHOT_HELD,
+          pool,
+          "somebody has reserved a metadata snapshot of pool %s".formatted(name),
+          List.of(
+              host.look("pgrep -a thin_"),
+              manual(
+                  "If nothing reads it, send the pool the message release_metadata_snap; see dmsetup(8).")));
+    }
+  }
+
+  /// LVM keeps no transaction id for a pool whose thin devices another program makes.
+  private void transactionId(Pool pool) {
+    var row = host.row(pool.uuid());
+    if (!(host.state().status().get(pool.uuid()) instanceof TargetStatus.ThinPool running)
+        || row.hasTransaction(running.transactionId())
+        || host.state().isUsedExternally(row)) {
+      return;
+    }
+    var reported = row.segments().getFirst().transactionId();
+    var name = name(pool);
+    problems.add(
+        ProblemCode.TRANSACTION_ID_MISMATCH,
+        pool,
+        "pool %s is at transaction %d and LVM's metadata at %d"
+            .formatted(name, running.transactionId(), reported.orElse(0)),
+        List.of(
+            host.look("dmsetup status --target thin-pool"),
+            host.look("lvs -o+transaction_id " + quoted(name))));
+  }
+
+  private void spare(Pool pool) {
+    var metadata = pool.metadata();
+    long spare = host.group(pool).spareBytes();
+    if (metadata == null || spare >= metadata.sizeBytes()) {
+      return;
+    }
+    var name = name(pool);
+    var group = group(pool).name();
+    problems.add(
+        ProblemCode.NO_METADATA_SPARE,
+        pool,
+        spare == 0
+            ? "group %s has no spare for the metadata of pool %s".formatted(group, name)
+            : "the spare of group %s has %s and the metadata of pool %s %s"
+                .formatted(group, roughBytes(spare), name, roughBytes(metadata.sizeBytes())),
+        List.of(
+            manual(
+                "Keep %s free in the group. LVM makes a spare with the next pool or repair."
+                    .formatted(roughBytes(metadata.sizeBytes() - spare)))));
+  }
+
+  private String name(Pool pool) {
+    return host.inventory().nameOf(pool);
+  }
+
+  private Pool group(Pool pool) {
+    return host.inventory().outermost(pool);
+  }
+}

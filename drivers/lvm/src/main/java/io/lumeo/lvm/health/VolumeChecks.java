@@ -1,0 +1,158 @@
+package io.lumeo.lvm.health;
+
+import static io.lumeo.common.text.Words.quoted;
+import static io.lumeo.common.text.Words.roughBytes;
+import static io.lumeo.problem.Remedy.manual;
+
+import io.lumeo.lvm.inventory.HostState.Content;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.ProblemCollector;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Change.Maintenance;
+import java.util.List;
+import java.util.Optional;
+
+/// The checks of volumes that need what only LVM knows.
+record VolumeChecks(CheckedHost host, ProblemCollector problems) {
+  void run() {
+    for (var volume : host.inventory().volumes()) {
+      repairCopy(volume);
+      state(volume, host.row(volume.uuid()));
+      host.state().content(volume.uuid()).ifPresent(content -> content(volume, content));
+    }
+  }
+
+  /// Only a person can tell whether a device is gone for good.
+  static List<Remedy> redundancy(CheckedHost host, String name) {
+    return List.of(
+        host.look("lvs -o+lv_health_status,raid_mismatch_count " + quoted(name)),
+        manual(
+            "Refresh it when its device is back, repair it when that is gone, or scrub it when its copies differ; see lvmraid(7)."));
+  }
+
+  private void repairCopy(Volume volume) {
+    var name = name(volume);
+    if (volume.tags().contains(OwnTags.REPAIRED) || volume.name().matches(".*_meta[0-9]+")) {
+      problems.add(
+          ProblemCode.REPAIR_COPY_KEPT,
+          volume,
+          "%s is the metadata that a pool had before it was repaired".formatted(name),
+          List.of(manual("Then remove it; see lvremove(8).")));
+    }
+  }
+
+  private void state(Volume volume, VolumeRow row) {
+    var name = name(volume);
+    if (row.suspended().isYes()) {
+      problems.ruleOut(ProblemCode.VOLUME_DEGRADED, volume.uuid());
+      problems.ruleOut(ProblemCode.VOLUME_FAILED, volume.uuid());
+      problems.add(
+          ProblemCode.VOLUME_SUSPENDED,
+          volume,
+          volume.health().state() == Health.State.DEGRADED
+              ? volume.health().reason()
+              : "%s is suspended".formatted(name),
+          List.of(
+              host.look("dmsetup info " + quoted(row.deviceName())),
+              manual("If what suspended it no longer runs, resume it; see dmsetup(8).")));
+    } else if (volume.health().state() == Health.State.DEGRADED && !volume.isSnapshot()) {
+      problems.add(
+          ProblemCode.VOLUME_DEGRADED, volume, volume.health().reason(), redundancy(host, name));
+    }
+    if (row.skipsActivation() && !volume.isSnapshot() && !mayPassForAnother(volume)) {
+      problems.add(
+          ProblemCode.ACTIVATION_SKIPPED,
+          volume,
+          "%s is marked to be skipped when volumes are activated".formatted(name),
+          host.maintain(volume.uuid(), Maintenance.AUTOACTIVATE));
+    }
+  }
+
+  private void content(Volume volume, Content content) {
+    var name = name(volume);
+    if (content.ambivalent()) {
+      problems.add(
+          ProblemCode.SIGNATURES_AMBIGUOUS,
+          volume,
+          "%s bears the signatures of several file systems".formatted(name),
+          List.of(host.look("wipefs --no-act " + quoted("/dev/" + name))));
+    }
+    readOnlyMount(volume, content);
+    behind(volume, content);
+  }
+
+  /// A clone is rightly skipped at boot until its file system is known to have a UUID of its own.
+  private boolean mayPassForAnother(Volume volume) {
+    if (volume.origin() == null) {
+      return false;
+    }
+    var uuid = fileSystemUuid(volume);
+    return uuid.isEmpty()
+        || host.originOf(volume)
+            .filter(origin -> !origin.isSnapshot() && !origin.active())
+            .isPresent()
+        || host.inventory().volumes().stream()
+            .filter(other -> !other.isSnapshot() && !other.uuid().equals(volume.uuid()))
+            .anyMatch(other -> fileSystemUuid(other).equals(uuid));
+  }
+
+  private static Optional<String> fileSystemUuid(Volume volume) {
+    return Optional.ofNullable(volume.fileSystem()).map(FileSystem::uuid);
+  }
+
+  private void readOnlyMount(Volume volume, Content content) {
+    var fileSystem = volume.fileSystem();
+    if (fileSystem == null
+        || !content.mountedReadOnly()
+        || volume.readOnly()
+        || volume.isSnapshot()) {
+      return;
+    }
+    problems.add(
+        ProblemCode.MOUNTED_READ_ONLY,
+        volume,
+        "%s could be written and is mounted read-only at %s"
+            .formatted(name(volume), fileSystem.mountPoint()),
+        List.of(
+            host.look("dmesg"),
+            host.look("findmnt " + quoted(String.valueOf(fileSystem.mountPoint())))));
+  }
+
+  /// An extension that ended before its file system had grown.
+  private void behind(Volume volume, Content content) {
+    var fileSystem = volume.fileSystem();
+    var spanned = content.sizeBytes();
+    long unit = host.extentBytes(volume);
+    if (fileSystem == null
+        || spanned == null
+        || volume.isSnapshot()
+        || volume.sizeBytes() - spanned < Math.max(1, unit)) {
+      return;
+    }
+    var advice = host.advisor().propose(new Change.GrowFileSystem(volume.uuid()));
+    if (advice.isEmpty()) {
+      // The rest is too small for the file system to use.
+      return;
+    }
+    problems.add(
+        ProblemCode.FILE_SYSTEM_BEHIND,
+        volume,
+        "%s has %s and its %s file system only %s"
+            .formatted(
+                name(volume),
+                roughBytes(volume.sizeBytes()),
+                fileSystem.type(),
+                roughBytes(spanned)),
+        advice);
+  }
+
+  private String name(Volume volume) {
+    return host.inventory().nameOf(volume);
+  }
+}

@@ -1,0 +1,74 @@
+package io.lumeo.lvm.inspection;
+
+import io.lumeo.common.Progress;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.inventory.BlockProbe;
+import io.lumeo.lvm.plan.Step;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Distinguishes damage from raw data where `blkid` finds no signature, by searching for backup
+/// superblocks and partition tables.
+record DamageProbe(HostCommands host, DiskContent content, Progress progress) {
+  /// `xfs_repair` tries the usual places first. Then it reads all of the device, which for raw data
+  /// is in vain.
+  private static final Duration XFS_SEARCH = Duration.ofSeconds(30);
+
+  /// Where partitioning tools put the first partition.
+  private static final long FIRST_PARTITION_BYTES = 1 << 20;
+
+  /// What was destroyed; empty if nothing shows that anything was.
+  Optional<String> find() throws StorageFailure {
+    if (content.partition() == null) {
+      if (hasBackupGpt()) {
+        return Optional.of("its partition table is destroyed; the backup GPT is still there");
+      }
+      if (hasFirstPartition()) {
+        return Optional.of("its partition table is destroyed; a file system begins at 1 MiB");
+      }
+    }
+    // It begins its passes only if it finds a backup of the superblock.
+    if (output(Step.LONG, "e2fsck", "-fn").contains("Pass 1")) {
+      return Optional.of("it holds an ext file system whose superblock is destroyed");
+    }
+    return hasBackupXfsSuperblock()
+        ? Optional.of("it holds an XFS whose superblock is destroyed")
+        : Optional.empty();
+  }
+
+  /// Unlike `blkid`, `wipefs` looks for a GPT without its protective MBR.
+  private boolean hasBackupGpt() throws StorageFailure {
+    return output(Step.SHORT, "wipefs", "--no-act", "--noheadings", "--output", "TYPE")
+        .lines()
+        .anyMatch(type -> type.strip().equals("gpt"));
+  }
+
+  private boolean hasFirstPartition() throws StorageFailure {
+    return BlockProbe.ofRange(host, content.device(), FIRST_PARTITION_BYTES, 0)
+        .usage()
+        .equals("filesystem");
+  }
+
+  private boolean hasBackupXfsSuperblock() throws StorageFailure {
+    try {
+      return output(XFS_SEARCH, "xfs_repair", "-n").contains("verified secondary superblock");
+    } catch (StorageFailure.TimedOut searchedLongEnough) {
+      return false;
+    }
+  }
+
+  private String output(Duration deadline, String... program) throws StorageFailure {
+    var words = new ArrayList<>(List.of(program));
+    words.add(content.path());
+    try {
+      var result = host.run(content.command(words).within(progress.atMost(deadline)));
+      return result.stdout() + result.stderr();
+    } catch (StorageFailure.CommandFailed notInstalled) {
+      // A host without that program has no such evidence.
+      return "";
+    }
+  }
+}

@@ -1,0 +1,86 @@
+package io.lumeo.lvm.inspection;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.MountSandbox;
+import io.lumeo.common.text.Words;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.inventory.BlockProbe;
+import io.lumeo.storage.StorageFailure;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The content type of a device or partition.
+///
+/// @param partition null for the whole device
+/// @param type as `blkid` calls it; empty if it recognises nothing
+/// @param writeable whether the device may be written to
+public record DiskContent(
+    String device, @Nullable Partition partition, String type, boolean writeable) {
+  /// What `blkid` calls a GPT of which neither copy can be read.
+  private static final String PROTECTIVE_MBR = "PMBR";
+
+  /// One for each partition of a device; without partitions, one for the whole of it.
+  public static List<DiskContent> of(
+      HostCommands host, String device, BlockProbe whole, boolean writeable) throws StorageFailure {
+    if (!whole.usage().equals("partitiontable") || whole.type().equals(PROTECTIVE_MBR)) {
+      return List.of(new DiskContent(device, null, whole.type(), writeable));
+    }
+    var all = new ArrayList<DiskContent>();
+    for (var partition : Partition.allOf(host, device)) {
+      var probe = BlockProbe.ofRange(host, device, partition.offsetBytes(), partition.sizeBytes());
+      all.add(new DiskContent(device, partition, probe.type(), writeable));
+    }
+    return all.isEmpty()
+        ? List.of(
+            new DiskContent(device, null, "an empty or unreadable partition table", writeable))
+        : all;
+  }
+
+  boolean isProtectiveMbrOnly() {
+    return type.equals(PROTECTIVE_MBR);
+  }
+
+  boolean isExt() {
+    return type.matches("ext[234]");
+  }
+
+  boolean isXfs() {
+    return type.equals("xfs");
+  }
+
+  /// Whether Lumeo can inspect it.
+  boolean isSupported() {
+    return isExt() || isXfs();
+  }
+
+  /// Whether a file that is found nowhere else may be here. Nearly every disk has swap space or an
+  /// EFI partition: if they counted, no file would ever be missed.
+  boolean mayHoldFiles() {
+    return !type.isEmpty()
+        && !type.equals("swap")
+        && (partition == null || !partition.isEfiSystem());
+  }
+
+  String whyUnsupported() {
+    return "it holds %s, which Lumeo cannot look into".formatted(Words.printable(type));
+  }
+
+  /// The device path for a program run by [#command].
+  String path() {
+    return partition == null ? device : MountSandbox.RANGE;
+  }
+
+  Command command(List<String> program) {
+    return Command.of(
+        partition == null
+            ? program
+            : MountSandbox.onRange(
+                device, partition.offsetBytes(), partition.sizeBytes(), writeable, program));
+  }
+
+  /// Says which partition a text is about, if there are any.
+  String label(String text) {
+    return partition == null ? text : "partition %d: %s".formatted(partition.number(), text);
+  }
+}

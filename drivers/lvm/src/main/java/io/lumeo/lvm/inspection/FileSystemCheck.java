@@ -1,0 +1,149 @@
+package io.lumeo.lvm.inspection;
+
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.MountSandbox;
+import io.lumeo.common.Progress;
+import io.lumeo.common.text.Words;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.inspection.PrivateMount.NotMounted;
+import io.lumeo.lvm.plan.Step;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.content.Inspection.Finding;
+import io.lumeo.storage.content.Inspection.Verdict;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/// Runs a file system's checker, and distinguishes damage from what this host cannot verify.
+///
+/// It mounts once first to replay a clone's log; the checkers would report a dirty log as errors.
+record FileSystemCheck(
+    HostCommands host, PrivateMount mount, DiskContent content, Progress progress) {
+  private static final int NOT_INSTALLED = 127;
+
+  /// The exit statuses after SIGHUP, SIGINT, SIGKILL and SIGTERM.
+  private static final Set<Integer> KILLED = Set.of(129, 130, 137, 143);
+
+  /// e2fsck catches signals, and adds this bit to those of its errors so far.
+  private static final int E2FSCK_CANCELLED = 32;
+
+  private static final int E2FSCK_ERRORS = 15;
+
+  /// What `e2fsck` and `xfs_repair` say of a file system that newer tools have made.
+  private static final Pattern TOO_NEW =
+      Pattern.compile("has unsupported feature|Found unsupported filesystem features");
+
+  Finding run() throws StorageFailure {
+    if (!content.isSupported()) {
+      return judgeUnsupported();
+    }
+    try {
+      mount.mountOnce(content, progress.atMost(Step.LONG));
+    } catch (NotMounted e) {
+      return judgeUnmounted(e, runChecker());
+    }
+    return judge(runChecker());
+  }
+
+  private Finding judgeUnsupported() throws StorageFailure {
+    if (content.isProtectiveMbrOnly()) {
+      return found(
+          Verdict.FAILED, "its partition table is destroyed; only the protective MBR is left");
+    }
+
+    return content.type().isEmpty()
+        ? new DamageProbe(host, content, progress)
+            .find()
+            .map(damage -> found(Verdict.FAILED, damage))
+            .orElseGet(() -> Finding.withoutSignature(checkName(), Verdict.NOT_VERIFIABLE))
+        : found(Verdict.NOT_VERIFIABLE, content.whyUnsupported());
+  }
+
+  /// `mount` says "wrong fs type" both of damage and of a feature that the kernel lacks. The
+  /// checker tells them apart, unless there is a log that it has not read.
+  private Finding judgeUnmounted(NotMounted refusal, CommandResult checked) {
+    if (isTooNew(checked)) {
+      return tooNew();
+    }
+    var failure = refusal.as(content.label("mount"));
+    if (failure.detail().contains("wrong fs type")
+        && checked.succeeded()
+        && !complainsOfLog(checked)) {
+      return found(
+          Verdict.NOT_VERIFIABLE,
+          "%s finds nothing wrong, but the kernel of %s does not mount it; dmesg says why"
+              .formatted(checker(), host.host()));
+    }
+    return failure;
+  }
+
+  private String checker() {
+    return content.isXfs() ? "xfs_repair" : "e2fsck";
+  }
+
+  private CommandResult runChecker() throws StorageFailure {
+    var program = List.of(checker(), content.isXfs() ? "-n" : "-fn", content.path());
+    try {
+      return host.run(content.command(program).within(progress.atMost(Step.LONG)));
+    } catch (StorageFailure.CommandFailed notStarted) {
+      // As the shell reports it for a partition.
+      return new CommandResult(
+          NOT_INSTALLED, "", String.valueOf(notStarted.getMessage()), Duration.ZERO, false);
+    }
+  }
+
+  private Finding judge(CommandResult result) throws StorageFailure.Cancelled {
+    if (KILLED.contains(result.exit())
+        || (checker().equals("e2fsck") && (result.exit() & ~E2FSCK_ERRORS) == E2FSCK_CANCELLED)) {
+      throw new StorageFailure.Cancelled(
+          "%s was interrupted with status %d and has no result; run it again"
+              .formatted(checker(), result.exit()));
+    }
+    if (result.succeeded()) {
+      return found(Verdict.PASSED, checker() + " finds nothing wrong");
+    }
+    var complaint = Words.printable(result.complaint());
+    if (result.exit() == NOT_INSTALLED || result.exit() == MountSandbox.NO_LOOP_DEVICE) {
+      return found(Verdict.NOT_VERIFIABLE, "%s cannot be run: %s".formatted(checker(), complaint));
+    }
+    if (isTooNew(result)) {
+      return tooNew();
+    }
+    if (!content.writeable() && complainsOfLog(result)) {
+      return new Finding(
+          content.label("mount without the log"),
+          Verdict.PASSED,
+          "its log was not replayed, as it may not be written to, so %s cannot judge it"
+              .formatted(checker()));
+    }
+    return found(
+        Verdict.FAILED,
+        "%s ended with status %d: %s".formatted(checker(), result.exit(), complaint));
+  }
+
+  private static boolean isTooNew(CommandResult result) {
+    return TOO_NEW.matcher(result.stdout() + result.stderr()).find();
+  }
+
+  private Finding tooNew() {
+    return found(
+        Verdict.NOT_VERIFIABLE,
+        "it has features that %s on %s does not know; install a newer one"
+            .formatted(checker(), host.host()));
+  }
+
+  private static boolean complainsOfLog(CommandResult result) {
+    var text = (result.stdout() + result.stderr()).toLowerCase(Locale.ROOT);
+    return text.contains("in a log") || text.contains("journal") || text.contains("dirty log");
+  }
+
+  private Finding found(Verdict verdict, String detail) {
+    return new Finding(checkName(), verdict, detail);
+  }
+
+  private String checkName() {
+    return content.label("check the file system");
+  }
+}

@@ -1,0 +1,140 @@
+package io.lumeo.lvm.inspection;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.MountSandbox;
+import io.lumeo.common.DeferredInterrupt;
+import io.lumeo.common.text.Words;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.content.Inspection.Finding;
+import io.lumeo.storage.content.Inspection.Verdict;
+import java.nio.channels.WritableByteChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// A mount point for private mounts. Each program gets its own mount, which ends with it: see
+/// [MountSandbox].
+///
+/// Read-only devices are mounted without log replay (`noload`, `norecovery`). XFS gets `nouuid`, as
+/// its origin is mounted too. Ext gets `errors=remount-ro`, as its superblock could otherwise make
+/// the host panic.
+public final class PrivateMount implements AutoCloseable {
+  private static final String SAFE = "nosuid,nodev,noexec";
+  private static final String WITHOUT_LINKS = SAFE + ",nosymfollow";
+  private static final List<String> NOTHING = List.of("true");
+
+  private final HostCommands host;
+  private final Path folder;
+  private @Nullable String safestOptions;
+
+  /// A file system could not be mounted.
+  static final class NotMounted extends Exception {
+    private static final long serialVersionUID = 1;
+
+    private final Verdict verdict;
+
+    NotMounted(Verdict verdict, String reason) {
+      super(reason);
+      this.verdict = verdict;
+    }
+
+    /// Failed if the file system is the cause, not verifiable if the host is.
+    Finding as(String check) {
+      return new Finding(check, verdict, String.valueOf(getMessage()));
+    }
+  }
+
+  public PrivateMount(HostCommands host, Path folder) {
+    this.host = host;
+    this.folder = folder;
+  }
+
+  /// @param folder of its own; made here, and removed by [#close]
+  public static PrivateMount open(HostCommands host, Path folder) throws StorageFailure {
+    host.expectSuccess(Command.of("mkdir", "-p", "-m", "700", folder.toString()));
+    return new PrivateMount(host, folder);
+  }
+
+  /// Mounts a file system and unmounts it again. That replays its log, if it may be written to.
+  void mountOnce(DiskContent content, Duration deadline) throws StorageFailure, NotMounted {
+    run(content, options(content) + (content.writeable() ? "" : ",ro"), deadline, NOTHING, null);
+  }
+
+  /// Runs a program at the root of a file system, which is mounted read-only.
+  ///
+  /// @param sink receives its output, or null to keep that in the result
+  CommandResult read(
+      DiskContent content,
+      Duration deadline,
+      List<String> program,
+      @Nullable WritableByteChannel sink)
+      throws StorageFailure, NotMounted {
+    return run(content, options(content) + ",ro", deadline, program, sink);
+  }
+
+  private String options(DiskContent content) throws StorageFailure {
+    var options = safestOptions() + (content.isExt() ? ",errors=remount-ro" : ",nouuid");
+    if (content.writeable() || content.type().equals("ext2")) { // which has no log
+      return options;
+    }
+    return options + (content.isExt() ? ",noload" : ",norecovery");
+  }
+
+  /// Old hosts lack `nosymfollow`. There [SnapshotFiles] alone keeps paths inside.
+  private String safestOptions() throws StorageFailure {
+    if (safestOptions == null) {
+      var trial = Command.of(MountSandbox.inMount("tmpfs", WITHOUT_LINKS, "none", folder, NOTHING));
+      safestOptions = host.run(trial).exit() == MountSandbox.NOT_MOUNTED ? SAFE : WITHOUT_LINKS;
+    }
+    return safestOptions;
+  }
+
+  private CommandResult run(
+      DiskContent content,
+      String options,
+      Duration deadline,
+      List<String> program,
+      @Nullable WritableByteChannel sink)
+      throws StorageFailure, NotMounted {
+    var confined = MountSandbox.inMount(content.type(), options, content.path(), folder, program);
+    var command = content.command(confined).within(deadline);
+    var result = host.run(sink == null ? command : command.to(sink));
+    if (isHostAtFault(result)) {
+      throw new NotMounted(
+          Verdict.NOT_VERIFIABLE, "%s cannot mount it: %s".formatted(host.host(), reason(result)));
+    }
+    if (result.exit() == MountSandbox.NOT_MOUNTED) {
+      throw new NotMounted(
+          Verdict.FAILED, "it cannot be mounted (%s): %s".formatted(options, reason(result)));
+    }
+    return result;
+  }
+
+  /// The first line: the last one of `mount` only points to `dmesg`.
+  private String reason(CommandResult result) {
+    return Words.printable(
+        result.stderr().lines().findFirst().orElse("").replace(folder + ": ", ""));
+  }
+
+  /// It lacks the driver, loop devices or the right to mount.
+  private static boolean isHostAtFault(CommandResult result) {
+    return switch (result.exit()) {
+      case MountSandbox.NO_LOOP_DEVICE -> true;
+      case MountSandbox.NOT_MOUNTED ->
+          result.stderr().contains("unknown filesystem type")
+              || result.stderr().contains("permission denied");
+      default -> result.stderr().startsWith("unshare: ");
+    };
+  }
+
+  /// Removes the folder.
+  @Override
+  public void close() throws StorageFailure {
+    try (var _ = DeferredInterrupt.begin()) {
+      host.run(Command.of("rmdir", folder.toString()));
+    }
+  }
+}

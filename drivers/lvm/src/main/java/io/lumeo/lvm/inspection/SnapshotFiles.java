@@ -1,0 +1,229 @@
+package io.lumeo.lvm.inspection;
+
+import io.lumeo.commands.CommandResult;
+import io.lumeo.common.Progress;
+import io.lumeo.common.text.Words;
+import io.lumeo.lvm.inspection.PrivateMount.NotMounted;
+import io.lumeo.lvm.plan.Step;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Cancelled;
+import io.lumeo.storage.content.InspectionRequest;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// Reads files from an untrusted file system.
+///
+/// The host never follows its symlinks, which could lead to host files. They are read as text and
+/// resolved here, as in a `chroot`. Each command costs a mount, so paths are batched.
+final class SnapshotFiles {
+  /// Maximum components per path, links included; ends link loops.
+  private static final int MOST_STEPS = 256;
+
+  private static final int LONGEST_PATH = 4095;
+  private static final int BATCH_PATHS = 200;
+
+  /// Behind `ssh` a whole command is one argument, which may have 128 KiB.
+  private static final int BATCH_CHARACTERS = 16_000;
+
+  private static final String ROOT = ".";
+  private static final Pattern SUM = Pattern.compile("\\\\?(\\p{XDigit}+) .*", Pattern.DOTALL);
+
+  private final PrivateMount mount;
+  private final DiskContent content;
+  private final Progress progress;
+  private final Map<String, Optional<Node>> known = new HashMap<>();
+  private final Map<String, String> sums = new HashMap<>();
+
+  /// A file of any type.
+  ///
+  /// @param path from the root, through no link: `./etc/fstab`
+  /// @param type the letter of `find -type`
+  /// @param target of a link
+  record Node(String path, String type, String target) {
+    boolean isRegular() {
+      return type.equals("f");
+    }
+
+    boolean isFolder() {
+      return type.equals("d");
+    }
+
+    boolean isLink() {
+      return type.equals("l");
+    }
+
+    String name() {
+      return path.substring(path.lastIndexOf('/') + 1);
+    }
+  }
+
+  SnapshotFiles(PrivateMount mount, DiskContent content, Progress progress) {
+    this.mount = mount;
+    this.content = content;
+    this.progress = progress;
+  }
+
+  DiskContent content() {
+    return content;
+  }
+
+  /// Reads what it takes to [#find] these paths.
+  void load(List<String> paths) throws StorageFailure, NotMounted {
+    var unknown = new LinkedHashSet<String>();
+    do {
+      unknown.clear();
+      paths.forEach(path -> walk(path, unknown));
+      for (var batch : batches(unknown)) {
+        list(batch);
+      }
+    } while (!unknown.isEmpty());
+  }
+
+  /// What a path that was [loaded][#load] leads to; never a link, nor the root.
+  Optional<Node> find(String path) {
+    return walk(path, new LinkedHashSet<>());
+  }
+
+  /// @param unknown collects paths not yet loaded, which count as folders until then
+  private Optional<Node> walk(String path, Set<String> unknown) {
+    var ahead = new ArrayDeque<>(names(path));
+    var at = ROOT;
+    for (int step = 0; !ahead.isEmpty(); step++) {
+      var name = ahead.removeFirst();
+      var next = at + "/" + name;
+      if (step == MOST_STEPS || next.length() > LONGEST_PATH) {
+        return Optional.empty();
+      }
+      var node = known.get(next);
+      if (name.equals("..")) {
+        at = at.equals(ROOT) ? ROOT : at.substring(0, at.lastIndexOf('/'));
+      } else if (node == null) {
+        unknown.add(next);
+        at = next;
+      } else if (node.isEmpty()) {
+        return node;
+      } else if (node.get().isLink()) {
+        names(node.get().target()).reversed().forEach(ahead::addFirst);
+        at = node.get().target().startsWith("/") ? ROOT : at;
+      } else {
+        at = next;
+      }
+    }
+    return known.getOrDefault(at, Optional.empty());
+  }
+
+  private static List<String> names(String path) {
+    return Stream.of(path.split("/")).filter(name -> !name.isEmpty() && !name.equals(".")).toList();
+  }
+
+  private void list(List<String> paths) throws StorageFailure, NotMounted {
+    var find = new ArrayList<>(List.of("find"));
+    find.addAll(paths);
+    find.addAll(List.of("-maxdepth", "0", "-printf", "%p\\0%y\\0%l\\0"));
+    var fields = run(find).stdout().split("\0", -1);
+    paths.forEach(path -> known.put(path, Optional.empty()));
+    for (int i = 0; i + 2 < fields.length; i += 3) {
+      known.put(fields[i], Optional.of(new Node(fields[i], fields[i + 1], fields[i + 2])));
+    }
+  }
+
+  /// Computes the [#sum] of the regular files that these [loaded][#load] paths lead to.
+  void loadSums(List<String> paths) throws StorageFailure, NotMounted {
+    var files = paths.stream().flatMap(path -> find(path).stream()).filter(Node::isRegular);
+    var batches = batches(files.map(Node::path).distinct().toList());
+    for (int done = 0; done < batches.size(); done++) {
+      progress.report(content.label("compute checksums"), done, batches.size());
+      sumUp(batches.get(done));
+    }
+  }
+
+  /// Sums come in file order. If one is missing, bisection finds which.
+  private void sumUp(List<String> files) throws StorageFailure, NotMounted {
+    var result = run(Stream.concat(Stream.of("sha256sum", "--"), files.stream()).toList());
+    var lines =
+        Stream.of(result.stdout().split("\n")).map(SUM::matcher).filter(Matcher::matches).toList();
+    if (lines.size() == files.size()) {
+      for (int i = 0; i < files.size(); i++) {
+        sums.put(files.get(i), lines.get(i).group(1));
+      }
+    } else if (!lines.isEmpty() && files.size() > 1) {
+      sumUp(files.subList(0, files.size() / 2));
+      sumUp(files.subList(files.size() / 2, files.size()));
+    }
+  }
+
+  /// Its SHA-256 in hex; empty if it is no regular file, or could not be read.
+  Optional<String> sum(Node file) {
+    return Optional.ofNullable(sums.get(file.path()));
+  }
+
+  /// Copies it into a folder of the host. Links in a folder stay links.
+  CommandResult copy(Node file, Path folder) throws StorageFailure, NotMounted {
+    return run(List.of("cp", "-a", "--", file.path(), folder.toString()));
+  }
+
+  /// Streams a regular file into a file of this process's machine.
+  ///
+  /// @return why it was not copied whole; empty if it was
+  Optional<String> download(Node file, Path target) throws StorageFailure, NotMounted {
+    if (!file.isRegular()) {
+      return Optional.of("it is not a regular file");
+    }
+    var stat = run(List.of("stat", "-c", "%s", "--", file.path()));
+    var size = stat.stdout().strip();
+    if (!size.matches("\\d{1,18}")) {
+      return Optional.of(Words.printable(stat.complaint()));
+    }
+    if (Long.parseLong(size) > InspectionRequest.LARGEST_DOWNLOAD_BYTES) {
+      return Optional.of(
+          "it is larger than %s".formatted(Words.bytes(InspectionRequest.LARGEST_DOWNLOAD_BYTES)));
+    }
+    try (var sink = FileChannel.open(target, StandardOpenOption.WRITE)) {
+      var head = List.of("head", "-c", size, "--", file.path());
+      mount.read(content, progress.atMost(Step.LONG), head, sink);
+      // Neither a read error nor a full disk here leaves the right size.
+      return sink.size() == Long.parseLong(size)
+          ? Optional.empty()
+          : Optional.of("only %d of its %s bytes could be copied".formatted(sink.size(), size));
+    } catch (IOException e) {
+      return Optional.of("%s cannot be written: %s".formatted(target, e.getMessage()));
+    }
+  }
+
+  private CommandResult run(List<String> program) throws StorageFailure, NotMounted {
+    if (progress.isCancelled()) {
+      throw new Cancelled("the inspection was stopped before it had read all files");
+    }
+    return mount.read(content, progress.atMost(Step.LONG), program, null);
+  }
+
+  private static List<List<String>> batches(Collection<String> paths) {
+    var batches = new ArrayList<List<String>>();
+    int characters = 0;
+    for (var path : paths) {
+      if (batches.isEmpty()
+          || batches.getLast().size() == BATCH_PATHS
+          || characters > BATCH_CHARACTERS) {
+        batches.add(new ArrayList<>());
+        characters = 0;
+      }
+      batches.getLast().add(path);
+      characters += path.length();
+    }
+    return batches;
+  }
+}

@@ -1,0 +1,84 @@
+package io.lumeo.lvm.inventory;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+
+/// Caches, for a few minutes, the results of commands about what seldom changes: LVM's
+/// configuration and installed programs. Each costs as much as a full report.
+///
+/// Call [#forget] before a decision that depends on them. Thread-safe.
+public final class CommandCache {
+  static final Duration TIME_TO_LIVE = Duration.ofMinutes(5);
+
+  private final HostCommands host;
+  private final InstantSource clock;
+
+  /// Replaced on invalidation, so that a command still in flight cannot store a stale result.
+  private final AtomicReference<Map<String, Entry>> entries;
+
+  private record Entry(Instant at, CommandResult result) {
+    boolean isRecent(Instant now) {
+      return !now.isBefore(at) && now.isBefore(at.plus(TIME_TO_LIVE));
+    }
+  }
+
+  CommandCache(HostCommands host, InstantSource clock) {
+    this(host, clock, new AtomicReference<>(new ConcurrentHashMap<>()));
+  }
+
+  private CommandCache(
+      HostCommands host, InstantSource clock, AtomicReference<Map<String, Entry>> entries) {
+    this.host = host;
+    this.clock = clock;
+    this.entries = entries;
+  }
+
+  /// The same cache, with misses run through `other`.
+  CommandCache through(HostCommands other) {
+    return new CommandCache(other, clock, entries);
+  }
+
+  /// Whether it is not cached.
+  boolean lacks(Command command) {
+    var known = entries.get().get(command.toString());
+    return known == null || !known.isRecent(clock.instant());
+  }
+
+  /// The cached or fresh result, whatever its exit status. Only successes are cached.
+  public CommandResult run(Command command) throws StorageFailure {
+    return run(command, CommandResult::succeeded);
+  }
+
+  /// The same, caching the results that `holds` accepts.
+  public CommandResult run(Command command, Predicate<CommandResult> holds) throws StorageFailure {
+    var since = entries.get();
+    var now = clock.instant();
+    var known = since.get(command.toString());
+    if (known != null && known.isRecent(now)) {
+      return known.result();
+    }
+    var result = host.run(command);
+    if (holds.test(result)) {
+      since.put(command.toString(), new Entry(now, result));
+    }
+    return result;
+  }
+
+  /// Empties the cache.
+  void forget() {
+    entries.set(new ConcurrentHashMap<>());
+  }
+
+  HostCommands host() {
+    return host;
+  }
+}

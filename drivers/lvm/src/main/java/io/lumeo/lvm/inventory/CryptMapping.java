@@ -1,0 +1,87 @@
+package io.lumeo.lvm.inventory;
+
+import io.lumeo.commands.Command;
+import io.lumeo.common.text.Units;
+import io.lumeo.common.text.Words;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.plan.LvmNameRules;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/// The dm-crypt mapping of an unlocked encrypted volume.
+///
+/// @param name what it is called in `/dev/mapper`
+/// @param offsetBytes where on the volume it begins: what is before that is LUKS's header
+/// @param sizeBytes how much of the volume it shows
+/// @param asksForKey whether the key is in the kernel keyring, as with LUKS2: then `cryptsetup
+///   resize` needs the key file
+/// @param discards whether it passes discards on
+public record CryptMapping(
+    String name, long offsetBytes, long sizeBytes, boolean asksForKey, boolean discards) {
+  private static final Duration DEADLINE = Duration.ofSeconds(20);
+
+  /// In place of keys it writes zeros.
+  private static final Command COMMAND =
+      Command.of("dmsetup", "table", "--target", "crypt").within(DEADLINE);
+
+  /// `NAME: 0 SECTORS crypt CIPHER KEY IV_OFFSET MAJOR:MINOR OFFSET [COUNT OPTION…]`; a key that is
+  /// in a keyring has a colon in front.
+  private static final Pattern LINE =
+      Pattern.compile(
+          "(?<name>\\S+): 0 (?<size>\\d{1,15}) crypt \\S+ (?<key>\\S+) \\d+ (?<below>\\d+:\\d+)"
+              + " (?<offset>\\d{1,15})(?<options>.*)");
+
+  private static final Pattern ANY_LINE =
+      Pattern.compile("\\S+: \\d+ \\d+ crypt .*|No devices found");
+
+  /// Where on the volume it ends.
+  public long endBytes() {
+    return offsetBytes + sizeBytes;
+  }
+
+  public String path() {
+    return path(name);
+  }
+
+  public static String path(String name) {
+    return "/dev/mapper/" + name;
+  }
+
+  /// Lumeo's name for a volume's mapping. Dashes are doubled as in LVM, which never uses this
+  /// suffix, so names cannot collide.
+  public static String nameFor(String group, String volume) {
+    return LvmNameRules.deviceName(group, volume) + "-crypt";
+  }
+
+  /// Those of a host, by the number of the device that each lies on: `253:4`.
+  static Map<String, CryptMapping> all(HostCommands host) throws StorageFailure {
+    var output = host.expectSuccess(COMMAND);
+    if (!output.lines().allMatch(line -> ANY_LINE.matcher(line).matches())) {
+      throw new StorageFailure.CommandFailed(
+          "dmsetup on %s does not tell which volumes are unlocked but says: %s"
+              .formatted(host.host(), Words.printable(output.strip())));
+    }
+    return parse(output);
+  }
+
+  public static Map<String, CryptMapping> parse(String output) {
+    var all = new HashMap<String, CryptMapping>();
+    for (var line : output.lines().toList()) {
+      var fields = LINE.matcher(line);
+      if (fields.matches()) {
+        all.put(
+            fields.group("below"),
+            new CryptMapping(
+                fields.group("name"),
+                Long.parseLong(fields.group("offset")) * Units.SECTOR_BYTES,
+                Long.parseLong(fields.group("size")) * Units.SECTOR_BYTES,
+                fields.group("key").startsWith(":"),
+                fields.group("options").contains(" allow_discards")));
+      }
+    }
+    return all;
+  }
+}

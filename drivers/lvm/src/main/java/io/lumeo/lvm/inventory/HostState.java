@@ -1,0 +1,124 @@
+package io.lumeo.lvm.inventory;
+
+import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.lvm.report.TargetStatus;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.storage.FileSystem;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The state of one host at one moment: the planner's input.
+///
+/// @param takenAt before the first query
+/// @param report what LVM says
+/// @param status what the kernel says, by the uuid of the volume; of active volumes only
+/// @param contents the content of the volumes that were probed, by volume uuid
+/// @param warnings the tools' warnings, one line each
+public record HostState(
+    Instant takenAt,
+    LvmSettings settings,
+    LvmReport report,
+    Map<String, TargetStatus> status,
+    Map<String, Content> contents,
+    List<String> warnings) {
+
+  public HostState {
+    status = Map.copyOf(status);
+    contents = Map.copyOf(contents);
+    warnings = List.copyOf(warnings);
+  }
+
+  /// Whether report and kernel status are consistent. Their transaction ids differ if a thin volume
+  /// was created or removed between the two reads.
+  boolean isConsistent() {
+    return report
+        .volumes()
+        .allMatch(pool ->
+            !(status.get(pool.uuid()) instanceof TargetStatus.ThinPool running)
+                || pool.hasTransaction(running.transactionId())
+                || isUsedExternally(pool));
+  }
+
+  /// Whether the kernel has stopped writing a thin pool's metadata.
+  public boolean isReadOnly(VolumeRow pool) {
+    return status.get(pool.uuid()) instanceof TargetStatus.ThinPool running
+        && running.mode() == TargetStatus.ThinPool.Mode.READ_ONLY;
+  }
+
+  /// Whether LVM and the kernel disagree about the transaction id of the pool with this uuid.
+  public boolean hasTransactionMismatch(String pool) {
+    return status.get(pool) instanceof TargetStatus.ThinPool running
+        && report
+            .volume(pool)
+            .filter(row -> !row.hasTransaction(running.transactionId()))
+            .isPresent();
+  }
+
+  /// Whether another program, such as containerd or Docker, makes the thin devices of an active
+  /// pool. LVM then only provides the space and keeps its own transaction id at 0. A `vgcfgrestore`
+  /// can bring back that 0 too, but not the pool's device as it was before LVM's first thin volume.
+  public boolean isUsedExternally(VolumeRow pool) {
+    return status.get(pool.uuid()) instanceof TargetStatus.ThinPool running
+        && !running.layered()
+        && pool.hasTransaction(0)
+        && (running.transactionId() != 0 || running.dataUsedChunks() > 0 || pool.open().isYes());
+  }
+
+  /// Whether LVM or the kernel says that a pool's metadata must be checked before any write.
+  public boolean needsCheck(VolumeRow pool) {
+    return pool.checkNeeded().isYes()
+        || (status.get(pool.uuid()) instanceof TargetStatus.ThinPool running
+            && running.needsCheck());
+  }
+
+  public Optional<Content> content(String volume) {
+    return Optional.ofNullable(contents.get(volume));
+  }
+
+  /// The probed content of a volume, and its mounts. For an unlocked encrypted volume, the
+  /// decrypted content.
+  ///
+  /// @param type as `blkid` names it, or empty when it recognised nothing
+  /// @param usage `filesystem`, `crypto`, `raid`, `other`, or empty
+  /// @param uuid its own, or empty
+  /// @param sizeBytes the exact end of the file system on the volume, mounted or not, including any
+  ///   LUKS header; null if unknown
+  /// @param usedBytes what is used in it; null unless it is mounted
+  /// @param availableBytes what an ordinary user may still write; null unless it is mounted
+  /// @param mountPoints where it is mounted in the host's own namespace, shortest first
+  /// @param mountedReadOnly whether the first of them is read-only
+  /// @param ambivalent whether the probe saw signatures of several types
+  /// @param unlocked the dm-crypt mapping; null if the volume is locked or not encrypted
+  public record Content(
+      String type,
+      String usage,
+      String uuid,
+      @Nullable Long sizeBytes,
+      @Nullable Long usedBytes,
+      @Nullable Long availableBytes,
+      List<String> mountPoints,
+      boolean mountedReadOnly,
+      boolean ambivalent,
+      @Nullable CryptMapping unlocked) {
+
+    public Content {
+      mountPoints = List.copyOf(mountPoints);
+    }
+
+    public boolean mounted() {
+      return !mountPoints.isEmpty();
+    }
+
+    public boolean isEncrypted() {
+      return unlocked != null || isLocked();
+    }
+
+    /// Whether it is encrypted and locked.
+    public boolean isLocked() {
+      return unlocked == null && type.equals(FileSystem.ENCRYPTED);
+    }
+  }
+}

@@ -1,0 +1,337 @@
+package io.lumeo.lvm.inventory;
+
+import io.lumeo.lvm.LvmTraits;
+import io.lumeo.lvm.health.Diagnosis;
+import io.lumeo.lvm.inventory.HostState.Content;
+import io.lumeo.lvm.plan.SpaceDemand;
+import io.lumeo.lvm.report.DeviceRow;
+import io.lumeo.lvm.report.GroupRow;
+import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.storage.Capability;
+import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Layout;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.naming.OwnTags;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// Maps a host's LVM state to an [Inventory]: groups and thin pools become pools, visible logical
+/// volumes become volumes. All are identified by uuid.
+public record InventoryMapping(HostState state) {
+  public static Inventory of(String system, HostState state) {
+    return new InventoryMapping(state).inventory(system);
+  }
+
+  private Inventory inventory(String system) {
+    var pools = new ArrayList<Pool>();
+    var volumes = new ArrayList<Volume>();
+    var devices = new ArrayList<Inventory.Device>();
+    for (var group : state.report().groups()) {
+      pools.add(pool(group.group()));
+      for (var volume : group.volumes()) {
+        if (volume.isThinPool() && !volume.hidden()) {
+          pools.add(pool(volume, group));
+        } else if (isShown(volume)) {
+          volumes.add(volume(volume, group).resolveAlias());
+        }
+      }
+      for (var device : group.devices()) {
+        devices.add(device(device, group.group().uuid()));
+      }
+    }
+    for (var device : state.report().freeDevices()) {
+      devices.add(device(device, ""));
+    }
+    return new Inventory(system, state.takenAt(), pools, volumes, devices, state.warnings());
+  }
+
+  /// What a user sees, and a snapshot that LVM hides because it is being merged.
+  static boolean isShown(VolumeRow volume) {
+    return !volume.historical() && (!volume.hidden() || Diagnosis.isMerging(volume));
+  }
+
+  // --- groups ------------------------------------------------------------------------------------
+
+  private Pool pool(GroupRow group) {
+    return new Pool(
+        group.uuid(),
+        group.name(),
+        LvmTraits.volumeGroup(group.name()),
+        null,
+        new Usage(group.sizeBytes(), group.sizeBytes() - free(group)),
+        metadata(group),
+        group.extentBytes(),
+        group.sequence(),
+        null,
+        new TreeSet<>(group.tags()),
+        Diagnosis.of(group, state.settings().systemId()),
+        canBeChanged(group)
+            ? EnumSet.of(Capability.ADD_DEVICES, Capability.EXTEND_DATA)
+            : Set.of());
+  }
+
+  private static long free(GroupRow group) {
+    return Math.clamp(group.freeBytes(), 0, group.sizeBytes());
+  }
+
+  /// LVM writes new group metadata beside the old, so only half of the area is usable.
+  private static @Nullable Usage metadata(GroupRow group) {
+    long room = group.metadataSizeBytes() / 2;
+    return room == 0
+        ? null
+        : new Usage(room, room - Math.clamp(group.metadataFreeBytes(), 0, room));
+  }
+
+  /// Not what belongs to another host, is shared with one, or has lost a device.
+  public static boolean canBeChanged(GroupRow group, String systemId) {
+    return group.attributes().writeable()
+        && !group.exported()
+        && !group.partial()
+        && !group.shared()
+        && !group.attributes().clustered()
+        && !Diagnosis.isForeign(group, systemId);
+  }
+
+  private boolean canBeChanged(GroupRow group) {
+    return canBeChanged(group, state.settings().systemId());
+  }
+
+  // --- thin pools --------------------------------------------------------------------------------
+
+  private Pool pool(VolumeRow pool, LvmReport.Group in) {
+    var group = in.group();
+    var status = state.status().get(pool.uuid());
+    var data = UsageMapping.data(pool, status);
+    return new Pool(
+        pool.uuid(),
+        pool.name(),
+        LvmTraits.thinPool(group.name()),
+        group.uuid(),
+        data == null ? new Usage(pool.sizeBytes(), 0) : data,
+        UsageMapping.metadata(pool, status),
+        UsageMapping.chunkBytes(pool),
+        group.sequence(),
+        selfExtension(pool, group),
+        new TreeSet<>(pool.tags()),
+        Diagnosis.ofPool(pool, status),
+        capabilities(pool, group),
+        in.volume(pool.name() + "_tdata")
+            .map(in::behindCache)
+            .map(SpaceDemand::layout)
+            .orElse(Layout.PLAIN),
+        options(pool),
+        null);
+  }
+
+  private static Pool.@Nullable Options options(VolumeRow pool) {
+    if (pool.segments().isEmpty()) {
+      return null;
+    }
+    var segment = pool.segments().getFirst();
+    return new Pool.Options(segment.discards(), segment.zeroes(), pool.errorsWhenFull());
+  }
+
+  private Pool.@Nullable SelfExtension selfExtension(VolumeRow pool, GroupRow group) {
+    var rule = state.settings().ruleFor(pool, group);
+    boolean watched = state.settings().monitorAlive() && pool.monitored();
+    return rule.on()
+        ? new Pool.SelfExtension(rule.thresholdPercent(), rule.stepPercent(), watched, null)
+        : null;
+  }
+
+  private Set<Capability> capabilities(VolumeRow pool, GroupRow group) {
+    var can = EnumSet.noneOf(Capability.class);
+    if (canBeChanged(group)) {
+      if (!state.isUsedExternally(pool)) {
+        can.add(Capability.THIN_SNAPSHOT);
+      }
+      can.add(Capability.EXTEND_DATA);
+      can.add(Capability.EXTEND_METADATA);
+      can.add(Capability.EXTENDS_ITSELF);
+      if (takesDiscards(pool)) {
+        can.add(Capability.TRIM);
+      }
+    }
+    return can;
+  }
+
+  private static boolean takesDiscards(VolumeRow pool) {
+    return !pool.discards().equals("ignore");
+  }
+
+  // --- volumes -----------------------------------------------------------------------------------
+
+  private Volume volume(VolumeRow volume, LvmReport.Group group) {
+    var stored = group.behindCache(volume);
+    var kind = volume.isCached() && stored.isThin() ? Volume.Kind.THIN : kind(stored);
+    var status = state.status().get(stored.uuid());
+    var content = state.contents().get(volume.uuid());
+    var health = health(volume, group);
+    return new Volume(
+        volume.uuid(),
+        volume.name(),
+        stored.poolUuid().isEmpty() ? group.group().uuid() : stored.poolUuid(),
+        kind,
+        kind == Volume.Kind.CLASSIC_SNAPSHOT ? volume.originBytes() : volume.sizeBytes(),
+        volume.path(),
+        kind == Volume.Kind.THICK ? null : UsageMapping.data(stored, status),
+        volume.originUuid().isEmpty() ? null : volume.originUuid(),
+        volume.createdAt(),
+        new TreeSet<>(volume.tags()),
+        volume.active(),
+        volume.open().isYes(),
+        volume.readOnly(),
+        content == null ? null : fileSystem(content),
+        health,
+        capabilities(volume, kind, group, content, health),
+        SpaceDemand.layout(stored),
+        new Volume.Attributes(
+            volume.active() ? volume.path() : null,
+            null,
+            null,
+            null,
+            null,
+            volume.sequence().orElse(null)));
+  }
+
+  /// A cache hides that the RAID behind it needs a refresh, and that it survives a missing device.
+  private Health health(VolumeRow volume, LvmReport.Group group) {
+    var own = diagnosis(volume);
+    var cache = volume.cache().flatMap(group::volume);
+    boolean isUpToOrigin =
+        cache.isPresent() && (own.isOk() || (isPartial(volume) && !isPartial(cache.get())));
+    return isUpToOrigin ? diagnosis(group.behindCache(volume)) : own;
+  }
+
+  private Health diagnosis(VolumeRow volume) {
+    return Diagnosis.ofVolume(volume, state.status().get(volume.uuid()));
+  }
+
+  private static boolean isPartial(VolumeRow volume) {
+    return volume.healthStatus().equals("partial");
+  }
+
+  private static Volume.Kind kind(VolumeRow volume) {
+    if (volume.isClassicSnapshot()) {
+      return Volume.Kind.CLASSIC_SNAPSHOT;
+    }
+    if (volume.isThin()) {
+      return volume.isThinSnapshot() ? Volume.Kind.THIN_SNAPSHOT : Volume.Kind.THIN;
+    }
+    var layout = volume.layout();
+    return !layout.isEmpty() && layout.stream().allMatch(InventoryMapping::isThick)
+        ? Volume.Kind.THICK
+        : Volume.Kind.OTHER;
+  }
+
+  /// lvs(8): what a layout without a pool, a cache or another program's target is made of.
+  private static boolean isThick(String layout) {
+    return layout.equals("linear")
+        || layout.equals("striped")
+        || layout.equals("mirror")
+        || layout.startsWith("raid");
+  }
+
+  private static @Nullable FileSystem fileSystem(Content content) {
+    if (content.type().isEmpty()) {
+      return null;
+    }
+    return new FileSystem(
+        content.type(),
+        content.uuid().isEmpty() ? null : content.uuid(),
+        content.mounted() ? content.mountPoints().getFirst() : null,
+        usage(content),
+        content.unlocked() == null ? null : content.unlocked().path());
+  }
+
+  /// As in `df`: blocks reserved for root are neither used nor available.
+  private static @Nullable Usage usage(Content content) {
+    var used = content.usedBytes();
+    var available = content.availableBytes();
+    return used == null || available == null ? null : new Usage(used + available, used);
+  }
+
+  private Set<Capability> capabilities(
+      VolumeRow volume,
+      Volume.Kind kind,
+      LvmReport.Group group,
+      @Nullable Content content,
+      Health health) {
+    var can = EnumSet.noneOf(Capability.class);
+    if (!canBeChanged(group.group()) || volume.hidden()) {
+      return can;
+    }
+    boolean usable =
+        health.state() != Health.State.INVALID && health.state() != Health.State.FAILED;
+    switch (kind) {
+      case THICK -> {
+        can.add(Capability.CLASSIC_SNAPSHOT);
+        if (!volume.hasClassicSnapshots()) {
+          can.add(Capability.EXTEND_ONLINE);
+        }
+      }
+      case THIN -> {
+        if (!volume.isCached()) {
+          can.addAll(List.of(Capability.THIN_SNAPSHOT, Capability.CLONE));
+        }
+        if (!volume.hasClassicSnapshots()) {
+          can.add(Capability.EXTEND_ONLINE);
+        }
+      }
+      case THIN_SNAPSHOT -> {
+        can.addAll(List.of(Capability.THIN_SNAPSHOT, Capability.CLONE));
+        if (usable && !volume.originUuid().isEmpty() && OwnTags.copiedIn(volume.tags()).isEmpty()) {
+          can.add(Capability.ROLL_BACK);
+        }
+      }
+      case CLASSIC_SNAPSHOT -> {
+        if (usable) {
+          can.add(Capability.ROLL_BACK);
+        }
+      }
+      case OTHER -> {
+        // Shown only: nobody here knows what is safe with it.
+        return can;
+      }
+    }
+    if (volume.tags().contains(OwnTags.MANAGED)) {
+      can.add(Capability.TRASH);
+    }
+    if (content != null
+        && content.mounted()
+        && !content.mountedReadOnly()
+        && (content.unlocked() == null || content.unlocked().discards())
+        && isTrimmed(volume, group)) {
+      can.add(Capability.TRIM);
+    }
+    return can;
+  }
+
+  private static boolean isTrimmed(VolumeRow volume, LvmReport.Group group) {
+    return volume.isThin()
+        && group.volumes().stream()
+            .filter(other -> other.uuid().equals(volume.poolUuid()))
+            .allMatch(InventoryMapping::takesDiscards);
+  }
+
+  // --- devices -----------------------------------------------------------------------------------
+
+  private static Inventory.Device device(DeviceRow device, String pool) {
+    long used = pool.isEmpty() ? 0 : device.sizeBytes() - device.freeBytes();
+    return new Inventory.Device(
+        device.uuid(),
+        device.path(),
+        pool,
+        new Usage(device.sizeBytes(), Math.clamp(used, 0, device.sizeBytes())),
+        device.missing());
+  }
+}

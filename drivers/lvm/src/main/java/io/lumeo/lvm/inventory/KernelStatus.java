@@ -1,0 +1,79 @@
+package io.lumeo.lvm.inventory;
+
+import io.lumeo.commands.Command;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.report.DeviceMapperUuid;
+import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.lvm.report.StatusParser;
+import io.lumeo.lvm.report.TargetStatus;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Reads `dmsetup status` of a host's active volumes, without LVM's locks and without forcing a
+/// metadata commit.
+public record KernelStatus(HostCommands host) {
+  private static final Duration DEADLINE = Duration.ofSeconds(20);
+
+  static final Command COMMAND = Command.of("dmsetup", "status", "--noflush").within(DEADLINE);
+
+  private static final Command NAMES = DeviceMapperUuid.listing("name");
+
+  /// The status of each active volume that has a useful one, by uuid. Device names are derived from
+  /// volume names; only if one is missing, as after a rename, are the uuids queried.
+  ///
+  /// @param report of this moment or an earlier one
+  public Map<String, TargetStatus> read(LvmReport report) throws StorageFailure {
+    var names = new HashMap<String, DeviceMapperUuid>();
+    var active = report.volumes().filter(VolumeRow::active).map(KernelStatus::namesOf).toList();
+    if (active.isEmpty()) {
+      return Map.of();
+    }
+    active.forEach(names::putAll);
+    var statuses = StatusParser.parse(host.expectSuccess(COMMAND));
+    boolean isAsReported =
+        active.stream().allMatch(any -> any.keySet().stream().anyMatch(statuses::containsKey));
+    return byVolume(
+        isAsReported ? names : DeviceMapperUuid.list(host, NAMES),
+        statuses,
+        report.reassignedUuids());
+  }
+
+  private static Map<String, DeviceMapperUuid> namesOf(VolumeRow volume) {
+    var name = volume.deviceName();
+    return Map.of(
+        name,
+        new DeviceMapperUuid(volume.lvmUuid(), ""),
+        name + "-tpool",
+        new DeviceMapperUuid(volume.lvmUuid(), "tpool"),
+        name + "-real",
+        new DeviceMapperUuid(volume.lvmUuid(), "real"));
+  }
+
+  private static Map<String, TargetStatus> byVolume(
+      Map<String, DeviceMapperUuid> names,
+      Map<String, TargetStatus> statuses,
+      Map<String, String> reassigned) {
+    var byVolume = new HashMap<String, TargetStatus>();
+    names.forEach((name, uuid) -> {
+      var status = statuses.get(name);
+      if (status != null && tells(uuid.layer(), status)) {
+        byVolume.put(
+            reassigned.getOrDefault(uuid.volume(), uuid.volume()),
+            status instanceof TargetStatus.ThinPool pool && uuid.layer().equals("tpool")
+                ? pool.asLayered()
+                : status);
+      }
+    });
+    return byVolume;
+  }
+
+  /// A volume can have several devices. Usage comes from the `tpool` layer, an origin's hidden
+  /// `real` layer or the volume itself, never from a snapshot's store.
+  private static boolean tells(String layer, TargetStatus status) {
+    return List.of("", "tpool", "real").contains(layer) && !(status instanceof TargetStatus.Other);
+  }
+}

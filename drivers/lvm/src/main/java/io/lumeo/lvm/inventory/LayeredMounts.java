@@ -1,0 +1,78 @@
+package io.lumeo.lvm.inventory;
+
+import io.lumeo.commands.Command;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.storage.StorageFailure;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the file systems that reach a volume through other devices: LUKS, partitions, nested LVM,
+/// MD or loop devices. For a snapshot, LVM freezes only one that is directly on the volume.
+public record LayeredMounts(HostCommands host) {
+  private record Device(String path, String number, boolean mounted) {}
+
+  /// One mount point of each such file system that is writable.
+  public List<String> above(VolumeRow volume) throws StorageFailure {
+    var path = volume.path();
+    if (path == null || !volume.open().isYes()) {
+      return List.of();
+    }
+    var devices = new ArrayList<>(withHolders(path));
+    if (devices.isEmpty() || devices.removeFirst().mounted()) {
+      return List.of();
+    }
+    // A loop device is not listed as a holder.
+    var loops =
+        host.expectSuccess(
+            Command.of("losetup", "--noheadings", "--output", "NAME", "--associated", path));
+    for (var loop : loops.lines().toList()) {
+      devices.addAll(withHolders(loop.strip()));
+    }
+    if (devices.isEmpty()) {
+      return List.of();
+    }
+    var table = MountTable.read(host);
+    return devices.stream()
+        .flatMap(device ->
+            table.of(device.number(), List.of(device.path())).stream()
+                .filter(mount -> !mount.readOnly())
+                .limit(1))
+        .map(Mount::target)
+        .distinct()
+        .toList();
+  }
+
+  /// A device, followed by all that are stacked on it.
+  private List<Device> withHolders(String path) throws StorageFailure {
+    var output =
+        host.expectSuccess(
+            Command.of(
+                "lsblk", "--json", "--paths", "--output", "NAME,MAJ:MIN,MOUNTPOINT", "--", path));
+    try {
+      return flatten(Json.at(Json.readOutput("lsblk", output), "blockdevices"));
+    } catch (InvalidJson e) {
+      throw new StorageFailure.CommandFailed(
+          "%s (on %s)".formatted(e.getMessage(), host.host()), e);
+    }
+  }
+
+  private static List<Device> flatten(@Nullable Object trees) {
+    var devices = new ArrayList<Device>();
+    if (trees instanceof List<?> nodes) {
+      for (var node : nodes) {
+        devices.add(
+            new Device(
+                Objects.toString(Json.at(node, "name")),
+                Objects.toString(Json.at(node, "maj:min")),
+                Json.at(node, "mountpoint") instanceof String));
+        devices.addAll(flatten(Json.at(node, "children")));
+      }
+    }
+    return devices;
+  }
+}

@@ -1,0 +1,258 @@
+package io.lumeo.lvm.inventory;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.Commands;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.health.BootReferences;
+import io.lumeo.lvm.inventory.HostState.Content;
+import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.lvm.report.LvmVersion;
+import io.lumeo.lvm.report.ReportFields;
+import io.lumeo.lvm.report.ReportParser;
+import io.lumeo.lvm.report.TargetStatus;
+import io.lumeo.lvm.report.UnreadableReport;
+import io.lumeo.lvm.report.VolumeAttributes;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.UsageSample;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/// Reads the [HostState] of a host. Thread-safe.
+public final class LvmReader {
+  private static final Duration REPORT_DEADLINE = Duration.ofMinutes(2);
+  private static final Duration DEADLINE = Duration.ofSeconds(20);
+
+  private final HostCommands host;
+  private final InstantSource clock;
+
+  private final CommandCache cache;
+  private final SettingsReader settings;
+  private final ContentReader contents;
+
+  public LvmReader(Commands commands, InstantSource clock) {
+    this(new CommandCache(new HostCommands(commands), clock), clock);
+  }
+
+  private LvmReader(CommandCache cache, InstantSource clock) {
+    this.host = cache.host();
+    this.clock = clock;
+
+    this.cache = cache;
+    this.settings = new SettingsReader(cache);
+    this.contents = new ContentReader(host);
+  }
+
+  /// Reads LVM's report, kernel status, mounts and each volume's content. Settings may come from
+  /// the cache.
+  public HostState read() throws StorageFailure {
+    return read(false);
+  }
+
+  /// The same in full detail, bypassing the cache.
+  public HostState readInDetail() throws StorageFailure {
+    cache.forget();
+    return read(true);
+  }
+
+  /// Invalidates cached settings and tools, before a decision or after a change.
+  public void forgetSettings() {
+    cache.forget();
+  }
+
+  private HostState read(boolean closely) throws StorageFailure {
+    var others = new ArrayList<>(List.of(KernelStatus.COMMAND, MountTable.COMMAND));
+    if (closely) {
+      others.add(SettingsReader.MONITOR);
+    }
+    var state = ahead(others).readAll(closely);
+    return state.isConsistent() ? state : readAll(closely);
+  }
+
+  /// A reader with the usual commands and `others` prefetched.
+  private LvmReader ahead(List<Command> others) throws StorageFailure {
+    var batch = new ArrayList<>(List.of(reportCommand(false)));
+    Stream.of(SettingsReader.SETTINGS).filter(cache::lacks).forEach(batch::add);
+    batch.addAll(others);
+    return new LvmReader(cache.through(host.ahead(batch)), clock);
+  }
+
+  private static Command reportCommand(boolean quiet) {
+    return Command.of(ReportFields.arguments(quiet)).within(REPORT_DEADLINE);
+  }
+
+  private HostState readAll(boolean closely) throws StorageFailure {
+    var takenAt = clock.instant();
+    var report = report();
+    var warnings = warnings(report);
+    return new HostState(
+        takenAt,
+        settings.read(report, closely),
+        report,
+        status(report, warnings),
+        contents.all(report, closely, warnings),
+        warnings);
+  }
+
+  private static List<String> warnings(LvmReport report) {
+    var warnings = new ArrayList<>(report.messages());
+    warnings.addAll(VolumeAttributes.mismatches(report));
+    return warnings;
+  }
+
+  /// Reads what planning needs: the report, the contents of these volumes only, and, if there are
+  /// thin pools, the kernel status, which alone shows their health.
+  public HostState read(Set<String> volumes) throws StorageFailure {
+    var state =
+        ahead(volumes.isEmpty() ? List.of() : List.of(MountTable.COMMAND)).readOnly(volumes);
+    return state.isConsistent() ? state : readOnly(volumes);
+  }
+
+  /// The same without probing any content.
+  public HostState readOutline() throws StorageFailure {
+    return read(Set.of());
+  }
+
+  private HostState readOnly(Set<String> volumes) throws StorageFailure {
+    var takenAt = clock.instant();
+    var report = report();
+    var warnings = warnings(report);
+    return new HostState(
+        takenAt,
+        settings.read(report, false),
+        report,
+        report.thinPools().findAny().isPresent() ? status(report, warnings) : Map.of(),
+        contents.of(report, volumes),
+        warnings);
+  }
+
+  /// Rereads only LVM's report and the contents of these volumes.
+  public HostState again(HostState before, Set<String> volumes) throws StorageFailure {
+    return probed(before, clock.instant(), report(), volumes);
+  }
+
+  /// Rereads only the contents of these volumes.
+  public HostState withContents(HostState before, Set<String> volumes) throws StorageFailure {
+    return probed(before, before.takenAt(), before.report(), volumes);
+  }
+
+  private HostState probed(HostState before, Instant takenAt, LvmReport report, Set<String> volumes)
+      throws StorageFailure {
+    var probed = contents.of(report, volumes);
+    return new HostState(
+        takenAt, before.settings(), report, before.status(), probed, before.warnings());
+  }
+
+  /// Samples the usage of pools, thin volumes and snapshots from the kernel alone, cheaply enough
+  /// for every few seconds. Group allocation is left out: it changes only with LVM's metadata.
+  ///
+  /// @param known an earlier state, for names and fixed sizes. Volumes created since are left out
+  public List<UsageSample> usage(HostState known) throws StorageFailure {
+    var statuses = new KernelStatus(host.ahead(List.of(KernelStatus.COMMAND))).read(known.report());
+    return known
+        .report()
+        .volumes()
+        .filter(volume -> statuses.containsKey(volume.uuid()) && InventoryMapping.isShown(volume))
+        .map(volume -> UsageMapping.sample(volume, statuses.get(volume.uuid())))
+        .toList();
+  }
+
+  /// Where the host names volumes for its next boot.
+  public BootReferences bootReferences() {
+    return new BootReferences(cache);
+  }
+
+  /// The version of the host's LVM.
+  public LvmVersion version() throws StorageFailure {
+    // Without a device mapper it fails, but only after printing the version.
+    var output = host.run(Command.of("lvm", "version").within(DEADLINE));
+    return LvmVersion.parse(output.stdout())
+        .orElseThrow(() ->
+            new StorageFailure.CommandFailed(
+                "lvm on %s does not say its version: %s"
+                    .formatted(host.host(), output.complaint())));
+  }
+
+  /// LVM reports nothing to non-root users, yet succeeds if they may take its locks. A failing host
+  /// would then look healthy.
+  private static boolean saysNotRoot(String message) {
+    return message.contains("Running as a non-root user") || message.contains("Permission denied");
+  }
+
+  /// LVM's report. If a stray message has broken the JSON, retries once in quiet mode.
+  LvmReport report() throws StorageFailure {
+    try {
+      return report(false);
+    } catch (UnreadableReport unreadable) {
+      try {
+        return report(true);
+      } catch (UnreadableReport again) {
+        throw new StorageFailure.CommandFailed(
+            "%s (on %s)".formatted(again.getMessage(), host.host()), again);
+      }
+    }
+  }
+
+  private LvmReport report(boolean quiet) throws StorageFailure, UnreadableReport {
+    var command = reportCommand(quiet);
+    var result = host.run(command);
+    boolean isReport = result.stdout().contains("\"report\"");
+    if (!result.succeeded() && !isReport) {
+      throw saysNotRoot(result.stderr()) ? onlyForRoot() : host.failed(command, result);
+    }
+    if (result.truncated()) {
+      throw new UnreadableReport("LVM's report is cut");
+    }
+    var report = ReportParser.parse(result.stdout());
+    var messages = new ArrayList<>(report.messages());
+    result.stderr().lines().map(String::strip).filter(l -> !l.isEmpty()).forEach(messages::add);
+    if (report.groups().isEmpty() && messages.stream().anyMatch(LvmReader::saysNotRoot)) {
+      throw onlyForRoot();
+    }
+    return new LvmReport(report.groups(), report.freeDevices(), messages);
+  }
+
+  private StorageFailure onlyForRoot() {
+    return new StorageFailure.Denied(
+        "LVM on %s tells only root what there is; be root, or say --sudo".formatted(host.host()));
+  }
+
+  /// The report is still useful without kernel status.
+  private Map<String, TargetStatus> status(LvmReport report, List<String> warnings)
+      throws StorageFailure {
+    if (report.groups().isEmpty()) {
+      return Map.of();
+    }
+    try {
+      return new KernelStatus(host).read(report);
+    } catch (StorageFailure.CommandFailed silent) {
+      warnings.add(silent.getMessage());
+      return Map.of();
+    }
+  }
+
+  /// The content of any block device.
+  ///
+  /// @throws StorageFailure.NotFound if there is no such block device
+  public Content probe(String device) throws StorageFailure {
+    return contents.ofDevice(device);
+  }
+
+  /// Whether the host has a program, which need not know the `-V` that it is asked with.
+  public boolean has(String tool) throws StorageFailure {
+    try {
+      return cache.run(Command.of(tool, "-V"), result -> result.exit() != COMMAND_NOT_FOUND).exit()
+          != COMMAND_NOT_FOUND;
+    } catch (StorageFailure.CommandFailed notStarted) {
+      return false;
+    }
+  }
+
+  /// A shell's exit status for a missing program.
+  private static final int COMMAND_NOT_FOUND = 127;
+}

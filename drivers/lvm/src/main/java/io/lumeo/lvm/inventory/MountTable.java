@@ -1,0 +1,132 @@
+package io.lumeo.lvm.inventory;
+
+import io.lumeo.commands.Command;
+import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.Json;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A host's mount table, from `findmnt`. Network file systems are left out: it queries each one's
+/// usage, and would hang on a dead server.
+final class MountTable {
+  private static final Duration DEADLINE = Duration.ofSeconds(20);
+
+  /// findmnt(8): a type with `no` in front leaves that type out.
+  private static final String LOCAL_TYPES =
+      "noautofs,nonfs,nonfs4,nocifs,nosmb3,nosmbfs,noceph,noglusterfs,nolustre,noafs,no9p,"
+          + "nofuse,nofuse.sshfs,nofuse.glusterfs,noproc,nosysfs,nocgroup,nocgroup2,nodebugfs,"
+          + "notracefs,nodevpts";
+
+  static final Command COMMAND =
+      Command.of(
+              "findmnt",
+              "--json",
+              "--bytes",
+              "--list",
+              "--types",
+              LOCAL_TYPES,
+              "--output",
+              "TARGET,SOURCE,MAJ:MIN,FSTYPE,OPTIONS,USED,AVAIL")
+          .within(DEADLINE);
+
+  /// Mounts hidden by a later mount on the same path.
+  private final Set<Mount> covered;
+
+  private final Map<String, List<Mount>> byDevice;
+  private final Map<String, List<Mount>> bySource;
+
+  private MountTable(List<Mount> mounts) {
+    this.covered = covered(mounts);
+    this.byDevice = mounts.stream().collect(Collectors.groupingBy(Mount::device));
+    this.bySource =
+        mounts.stream().collect(Collectors.groupingBy(mount -> withoutRoot(mount.source())));
+  }
+
+  static MountTable read(HostCommands host) throws StorageFailure {
+    var result = host.run(COMMAND);
+    if (result.exit() == 1 && result.stdout().isBlank()) {
+      return new MountTable(List.of());
+    }
+    if (!result.succeeded()) {
+      throw host.failed(COMMAND, result);
+    }
+    try {
+      return parse(result.stdout());
+    } catch (InvalidJson e) {
+      throw new StorageFailure.CommandFailed(
+          "%s (on %s)".formatted(e.getMessage(), host.host()), e);
+    }
+  }
+
+  static MountTable parse(String text) throws InvalidJson {
+    return new MountTable(below(Json.readOutput("findmnt", text), "filesystems").toList());
+  }
+
+  /// The mounts of an array, each after its children in case the list is a tree after all.
+  private static Stream<Mount> below(@Nullable Object tree, String field) {
+    return Json.at(tree, field) instanceof List<?> nodes
+        ? nodes.stream()
+            .flatMap(node -> Stream.concat(below(node, "children"), Stream.of(mount(node))))
+        : Stream.empty();
+  }
+
+  private static Mount mount(Object node) {
+    return new Mount(
+        text(node, "target"),
+        text(node, "source"),
+        text(node, "maj:min"),
+        text(node, "fstype"),
+        List.of(text(node, "options").split(",")),
+        number(text(node, "used")),
+        number(text(node, "avail")));
+  }
+
+  private static String text(Object node, String field) {
+    return Objects.toString(Json.at(node, field), "");
+  }
+
+  private static @Nullable Long number(String text) {
+    return text.matches("\\d{1,18}") ? Long.valueOf(text) : null;
+  }
+
+  private static Set<Mount> covered(List<Mount> mounts) {
+    var covered = new HashSet<Mount>();
+    var later = new HashSet<String>();
+    for (var mount : mounts.reversed()) {
+      if (!later.add(mount.target())) {
+        covered.add(mount);
+      }
+    }
+    return covered;
+  }
+
+  /// Where a device is mounted, the shortest path first that leads there: by its number, or for
+  /// file systems that have numbers of their own (btrfs), by its path.
+  List<Mount> of(String device, List<String> paths) {
+    var found = new LinkedHashSet<>(byDevice.getOrDefault(device, List.of()));
+    paths.forEach(path -> found.addAll(bySource.getOrDefault(path, List.of())));
+    return found.stream()
+        .sorted(
+            Comparator.comparing((Mount mount) -> covered.contains(mount))
+                .thenComparingInt(mount -> mount.target().length())
+                .thenComparing(Mount::target))
+        .toList();
+  }
+
+  /// Of a bind mount or subvolume, `findmnt` names the part: `/dev/vg/data[/part]`.
+  private static String withoutRoot(String source) {
+    int bracket = source.indexOf('[');
+    return bracket < 0 ? source : source.substring(0, bracket);
+  }
+}

@@ -1,0 +1,134 @@
+package io.lumeo.lvm.inventory;
+
+import io.lumeo.commands.Command;
+import io.lumeo.lvm.inventory.LvmSettings.Extension;
+import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Reads LVM's configuration by `lvmconfig`, not from `lvm.conf`, so that LVM resolves defaults,
+/// includes, tags and profiles. Queries that nothing needs are skipped.
+public record SettingsReader(CommandCache cache) {
+  private static final Duration DEADLINE = Duration.ofSeconds(20);
+  private static final Pattern SETTING =
+      Pattern.compile("(?m)^\\s*(\\w+)\\s*=\\s*\"?([^\"\\n]*)\"?$");
+
+  /// What is asked of every host with thin pools.
+  static final Command SETTINGS =
+      config(
+          "activation/thin_pool_autoextend_threshold",
+          "activation/thin_pool_autoextend_percent",
+          "activation/snapshot_autoextend_threshold",
+          "activation/snapshot_autoextend_percent",
+          "activation/monitoring",
+          "config/profile_dir");
+
+  /// Tests for dmeventd where no pool is monitored.
+  static final Command MONITOR = Command.of("pgrep", "-x", "dmeventd").within(DEADLINE);
+
+  /// What holds for a host.
+  ///
+  /// @param closely whether to read everything, or only what the report's thin pools and groups
+  ///   need
+  LvmSettings read(LvmReport report, boolean closely) throws StorageFailure {
+    var pools = report.thinPools().toList();
+    boolean monitored = pools.stream().anyMatch(VolumeRow::monitored);
+    boolean owned = report.groups().stream().anyMatch(group -> !group.group().systemId().isEmpty());
+    var settings = closely || !pools.isEmpty() ? settings() : Map.<String, String>of();
+    var byProfile = new HashMap<String, Extension>();
+    for (var profile : profiles(report)) {
+      byProfile.put(profile, ofProfile(profile));
+    }
+    return new LvmSettings(
+        extension(settings, "thin_pool"),
+        extension(settings, "snapshot"),
+        !settings.getOrDefault("monitoring", "1").equals("0"),
+        // A monitored pool proves that dmeventd answered during the report.
+        monitored || (closely && monitorAlive()),
+        byProfile,
+        settings.getOrDefault("profile_dir", "/etc/lvm/profile"),
+        owned ? systemId() : "");
+  }
+
+  /// The profiles that thin pools follow, or would without one of their own.
+  private static Set<String> profiles(LvmReport report) {
+    var profiles = new TreeSet<String>();
+    report.thinPools().forEach(pool -> profiles.add(pool.profile()));
+    if (!profiles.isEmpty()) {
+      report.groups().forEach(group -> profiles.add(group.group().profile()));
+    }
+    profiles.remove("");
+    return profiles;
+  }
+
+  private Map<String, String> settings() throws StorageFailure {
+    var result = cache.run(SETTINGS);
+    if (!result.succeeded()) {
+      throw cache.host().failed(SETTINGS, result);
+    }
+    return parse(result.stdout());
+  }
+
+  private Extension ofProfile(String profile) throws StorageFailure {
+    var command =
+        config(
+            "--metadataprofile",
+            profile,
+            "activation/thin_pool_autoextend_threshold",
+            "activation/thin_pool_autoextend_percent");
+    var result = cache.run(command);
+    // A profile is a file that can be missing: LVM then goes on without, and so do we.
+    return result.succeeded() ? extension(parse(result.stdout()), "thin_pool") : Extension.OFF;
+  }
+
+  /// The `--config` is empty so as to override nothing. It is needed on hosts without `lvm.conf`,
+  /// where `lvmconfig` fails if it has no settings at all.
+  public static Command config(String... arguments) {
+    var all =
+        new ArrayList<>(List.of("lvm", "lvmconfig", "--type", "full", "--config", "global{}"));
+    all.addAll(List.of(arguments));
+    return Command.of(all).within(DEADLINE);
+  }
+
+  public static Map<String, String> parse(String output) {
+    var values = new HashMap<String, String>();
+    var found = SETTING.matcher(output);
+    while (found.find()) {
+      values.put(found.group(1), found.group(2).strip());
+    }
+    return values;
+  }
+
+  private static Extension extension(Map<String, String> settings, String what) {
+    return new Extension(
+        number(settings.get(what + "_autoextend_threshold"), Extension.OFF.thresholdPercent()),
+        number(settings.get(what + "_autoextend_percent"), Extension.OFF.stepPercent()));
+  }
+
+  private static int number(@Nullable String text, int otherwise) {
+    return text != null && text.matches("\\d{1,3}") ? Integer.parseInt(text) : otherwise;
+  }
+
+  private boolean monitorAlive() throws StorageFailure {
+    try {
+      return cache.run(MONITOR).succeeded();
+    } catch (StorageFailure.CommandFailed noPgrep) {
+      return cache.run(Command.of("pidof", "dmeventd").within(DEADLINE)).succeeded();
+    }
+  }
+
+  private String systemId() throws StorageFailure {
+    var result = cache.run(Command.of("lvm", "systemid").within(DEADLINE));
+    var colon = result.stdout().indexOf(':');
+    return result.succeeded() && colon >= 0 ? result.stdout().substring(colon + 1).strip() : "";
+  }
+}

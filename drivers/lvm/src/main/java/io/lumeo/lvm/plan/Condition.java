@@ -1,0 +1,255 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.common.text.Words;
+import io.lumeo.lvm.inventory.HostState;
+import io.lumeo.lvm.inventory.HostState.Content;
+import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.lvm.report.LvmReport.Group;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.storage.naming.OwnTags;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/// A predicate on host state: a precondition or postcondition of a plan step. After a restart they
+/// show how far a plan got. They are stored in the journal, by their names and components.
+///
+/// `group`, `volume` and `pool` are uuids. Beside `group`, `name` finds the volume; elsewhere it is
+/// for people. Except for [Repeated], they test state only, never command output.
+public sealed interface Condition {
+  /// Kinds of volume created.
+  enum Kind {
+    /// Fully allocated.
+    THICK,
+    /// Thin, snapshots and clones too.
+    THIN,
+    CLASSIC_SNAPSHOT,
+    POOL;
+
+    boolean isOne(VolumeRow volume) {
+      return switch (this) {
+        case THICK -> !volume.isThin() && !volume.isThinPool() && !volume.isClassicSnapshot();
+        case THIN -> volume.isThin();
+        case CLASSIC_SNAPSHOT -> volume.isClassicSnapshot();
+        case POOL -> volume.isThinPool();
+      };
+    }
+  }
+
+  /// The group holds a volume of that name and kind which that plan made.
+  record Made(String group, String name, String run, Kind kind) implements Condition {
+    /// The volume so far, of any kind: a classic snapshot starts as a plain volume, and stays one
+    /// if LVM is killed then.
+    public Optional<VolumeRow> find(HostState now) {
+      return now.report()
+          .volume(group, name)
+          .filter(volume -> OwnTags.runIn(volume.tags()).filter(run::equals).isPresent());
+    }
+  }
+
+  record IsPool(String group, String name) implements Condition {}
+
+  /// A volume of that name is in the group, whoever made it.
+  record Present(String group, String name) implements Condition {}
+
+  /// No volume of that name is in the group: it may be taken.
+  record NameFree(String group, String name) implements Condition {}
+
+  /// The volume has that name, whatever was done to others.
+  record Named(String volume, String name) implements Condition {}
+
+  record Gone(String volume, String name) implements Condition {}
+
+  /// No volume has this UUID of LVM's. Unlike [Gone], it holds although a replacement has taken
+  /// over the [identity][io.lumeo.lvm.inventory.VolumeIdentities].
+  record Removed(String lvmUuid, String name) implements Condition {}
+
+  record Sized(String volume, String name, long bytes) implements Condition {}
+
+  record MetadataSized(String pool, String name, long bytes) implements Condition {}
+
+  /// The file system fills its volume, except for a remainder too small for another block group.
+  record FileSystemFills(String volume, String name) implements Condition {
+    /// What resize2fs may leave: a last group whose tables alone would need that much.
+    private static final long EXT_REMAINDER_BYTES = 8 << 20;
+
+    /// What xfs_growfs may leave: an allocation group under 64 blocks.
+    private static final long XFS_REMAINDER_BYTES = 1 << 20;
+
+    private static boolean fills(Content content, long volumeBytes) {
+      var spanned = content.sizeBytes();
+      long remainder = content.type().equals("xfs") ? XFS_REMAINDER_BYTES : EXT_REMAINDER_BYTES;
+      return spanned != null && volumeBytes - spanned < remainder;
+    }
+  }
+
+  /// The dm-crypt mapping of an encrypted volume reaches the volume's end.
+  record ShowsAll(String volume, String name) implements Condition {}
+
+  /// Nothing is recognised on the volume of that name, and nobody uses it.
+  record Blank(String group, String name) implements Condition {}
+
+  record Encrypted(String group, String name) implements Condition {}
+
+  /// The encrypted volume of that name is unlocked, or is not.
+  record Open(String group, String name, boolean open) implements Condition {}
+
+  record Tagged(String volume, String name, SortedSet<String> has, SortedSet<String> hasNot)
+      implements Condition {}
+
+  /// The volume has exactly these tags, so no hold was added.
+  record TaggedOnly(String volume, String name, SortedSet<String> tags) implements Condition {}
+
+  record Active(String volume, String name, boolean active) implements Condition {}
+
+  record ReadOnly(String volume, String name) implements Condition {}
+
+  record NotInUse(String volume, String name) implements Condition {}
+
+  /// The snapshot of that name has been merged, or will be when its origin is next free.
+  record Merging(String group, String name) implements Condition {}
+
+  /// A volume can be rolled back to the snapshot: its store is intact, or its pool is writable.
+  record Restorable(String volume, String name) implements Condition {
+    private static boolean test(LvmReport report, VolumeRow snapshot) {
+      return snapshot.isClassicSnapshot()
+          ? snapshot.hasIntactStore()
+          : is(
+              report.volume(snapshot.poolUuid()),
+              pool -> !Set.of("metadata_read_only", "failed").contains(pool.healthStatus()));
+    }
+  }
+
+  record HasDevice(String group, String path) implements Condition {}
+
+  /// A physical volume has more than so many bytes.
+  record DeviceLarger(String group, String path, long thanBytes) implements Condition {}
+
+  record Discards(String pool, String name, String mode) implements Condition {}
+
+  record ErrorsWhenFull(String pool, String name, boolean enabled) implements Condition {}
+
+  record HasProfile(String pool, String name, String profile) implements Condition {}
+
+  record Monitored(String pool, String name) implements Condition {}
+
+  /// The group holds exactly these volumes, by uuid.
+  record Holds(String group, SortedSet<String> volumes) implements Condition {}
+
+  /// No observable state: the step is done when its command succeeds, and is idempotent.
+  record Repeated() implements Condition {}
+
+  /// A table, hence long.
+  default boolean holds(HostState now) {
+    var lvm = now.report();
+    var content = volumeToProbe(lvm).flatMap(now::content);
+    return switch (this) {
+      case Made c -> is(c.find(now), c.kind()::isOne);
+      case IsPool c -> is(lvm.volume(c.group(), c.name()), VolumeRow::isThinPool);
+      case Present c -> lvm.volume(c.group(), c.name()).isPresent();
+      case NameFree c -> is(lvm.group(c.group()), g -> g.volume(c.name()).isEmpty());
+      case Named c -> is(lvm.volume(c.volume()), v -> v.name().equals(c.name()));
+      case Removed c -> lvm.volumes().noneMatch(v -> v.lvmUuid().equals(c.lvmUuid()));
+      case Gone c -> lvm.volume(c.volume()).isEmpty();
+      case Sized c -> is(lvm.volume(c.volume()), v -> v.sizeBytes() >= c.bytes());
+      case MetadataSized c -> is(lvm.volume(c.pool()), v -> v.metadataBytes() >= c.bytes());
+      case FileSystemFills c ->
+          is(
+              lvm.volume(c.volume()),
+              v -> is(content, seen -> FileSystemFills.fills(seen, v.sizeBytes())));
+      case ShowsAll c ->
+          is(
+              lvm.volume(c.volume()),
+              v -> is(content.map(Content::unlocked), crypt -> crypt.endBytes() >= v.sizeBytes()));
+      case Blank _ ->
+          is(content, seen -> seen.type().isEmpty() && !seen.ambivalent() && !seen.mounted());
+      case Encrypted _ -> is(content, Content::isEncrypted);
+      case Open c -> is(content, seen -> (seen.unlocked() != null) == c.open());
+      case Tagged c ->
+          is(
+              lvm.volume(c.volume()),
+              v -> v.tags().containsAll(c.has()) && Collections.disjoint(v.tags(), c.hasNot()));
+      case TaggedOnly c -> is(lvm.volume(c.volume()), v -> v.tags().equals(c.tags()));
+      case Active c -> is(lvm.volume(c.volume()), v -> v.active() == c.active());
+      case ReadOnly c -> is(lvm.volume(c.volume()), VolumeRow::readOnly);
+      case NotInUse c -> is(lvm.volume(c.volume()), v -> !v.open().isYes());
+      case Merging c ->
+          is(lvm.group(c.group()), g -> g.volume(c.name()).map(VolumeRow::hidden).orElse(true));
+      case Restorable c -> is(lvm.volume(c.volume()), v -> Restorable.test(lvm, v));
+      case HasDevice c ->
+          is(lvm.group(c.group()), g -> is(g.device(c.path()), device -> !device.missing()));
+      case DeviceLarger c ->
+          is(lvm.group(c.group()), g -> is(g.device(c.path()), d -> d.sizeBytes() > c.thanBytes()));
+      case Discards c -> is(lvm.volume(c.pool()), v -> v.discards().equals(c.mode()));
+      case ErrorsWhenFull c -> is(lvm.volume(c.pool()), v -> v.errorsWhenFull() == c.enabled());
+      case HasProfile c -> is(lvm.volume(c.pool()), v -> v.profile().equals(c.profile()));
+      case Monitored c -> is(lvm.volume(c.pool()), VolumeRow::monitored);
+      case Holds c -> is(lvm.group(c.group()), g -> uuids(g).equals(c.volumes()));
+      case Repeated _ -> true;
+    };
+  }
+
+  /// A clause for people, such as `vg/data is at least 1 GiB`. A table, hence long.
+  default String words() {
+    return switch (this) {
+      case Made c -> "%s is there, made by this plan".formatted(c.name());
+      case IsPool c -> "%s is a thin pool".formatted(c.name());
+      case Present c -> "%s is there".formatted(c.name());
+      case NameFree c -> "no volume is called %s".formatted(c.name());
+      case Named c -> "%s is the volume %s".formatted(c.name(), c.volume());
+      case Removed c -> "%s is gone".formatted(c.name());
+      case Gone c -> "%s is gone".formatted(c.name());
+      case Sized c -> "%s is at least %s".formatted(c.name(), Words.bytes(c.bytes()));
+      case MetadataSized c ->
+          "the metadata of %s are at least %s".formatted(c.name(), Words.bytes(c.bytes()));
+      case FileSystemFills c -> "the file system fills %s".formatted(c.name());
+      case ShowsAll c -> "all of %s is shown unlocked".formatted(c.name());
+      case Blank c -> "nothing is on %s".formatted(c.name());
+      case Encrypted c -> "%s is encrypted".formatted(c.name());
+      case Open c -> "%s is %s".formatted(c.name(), c.open() ? "unlocked" : "locked");
+      case Tagged c ->
+          "%s has the tags %s%s"
+              .formatted(c.name(), c.has(), c.hasNot().isEmpty() ? "" : " and not " + c.hasNot());
+      case TaggedOnly c -> "%s has the tags %s and no others".formatted(c.name(), c.tags());
+      case Active c -> "%s is %s".formatted(c.name(), c.active() ? "active" : "inactive");
+      case ReadOnly c -> "nobody can write to %s".formatted(c.name());
+      case NotInUse c -> "%s is not in use".formatted(c.name());
+      case Merging c -> "%s is merged, or hidden until it can be".formatted(c.name());
+      case Restorable c -> "the storage of %s is healthy".formatted(c.name());
+      case HasDevice c -> "%s is in the group".formatted(c.path());
+      case DeviceLarger c -> "the group uses more of %s".formatted(c.path());
+      case Discards c -> "%s treats discards as %s".formatted(c.name(), c.mode());
+      case ErrorsWhenFull c ->
+          "writes that find %s full %s"
+              .formatted(c.name(), c.enabled() ? "fail at once" : "wait for space");
+      case HasProfile c -> "%s follows the profile %s".formatted(c.name(), c.profile());
+      case Monitored c -> "dmeventd watches %s".formatted(c.name());
+      case Holds c -> "the group holds the %d volumes of the backup".formatted(c.volumes().size());
+      case Repeated _ -> "its command has succeeded";
+    };
+  }
+
+  /// The uuid of the volume to probe before [#holds] can tell; empty if LVM's report suffices.
+  default Optional<String> volumeToProbe(LvmReport report) {
+    return switch (this) {
+      case FileSystemFills c -> Optional.of(c.volume());
+      case ShowsAll c -> Optional.of(c.volume());
+      case Blank c -> report.volume(c.group(), c.name()).map(VolumeRow::uuid);
+      case Encrypted c -> report.volume(c.group(), c.name()).map(VolumeRow::uuid);
+      case Open c -> report.volume(c.group(), c.name()).map(VolumeRow::uuid);
+      default -> Optional.empty();
+    };
+  }
+
+  /// Whether it exists and passes the test.
+  private static <T> boolean is(Optional<T> found, Predicate<T> test) {
+    return found.filter(test).isPresent();
+  }
+
+  private static Set<String> uuids(Group group) {
+    return group.volumes().stream().map(VolumeRow::uuid).collect(Collectors.toSet());
+  }
+}

@@ -1,0 +1,56 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.lvm.report.SegmentRow;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.storage.plan.Change.StoreSize;
+
+/// Computes the size of a classic snapshot's copy-on-write store: data, an exception table of 16
+/// bytes per chunk, and a header, each in whole chunks. LVM caps it at what the whole origin needs.
+///
+/// @see <a href="https://docs.kernel.org/admin-guide/device-mapper/snapshot.html">the kernel's
+///   document</a>, and `dm-snap-persistent.c` for the layout of the store
+public record CowStore(long originBytes, long extentBytes, long chunkBytes) {
+  /// LVM's default for `--chunksize` of a snapshot.
+  private static final long USUAL_CHUNK_BYTES = 4096;
+
+  private static final long EXCEPTION_BYTES = 16;
+
+  /// For a new snapshot.
+  static CowStore of(long originBytes, long extentBytes) {
+    return new CowStore(originBytes, extentBytes, USUAL_CHUNK_BYTES);
+  }
+
+  /// For an existing snapshot, whose chunk size may differ.
+  public static CowStore of(VolumeRow snapshot, long extentBytes) {
+    long chunk = snapshot.segments().stream().mapToLong(SegmentRow::chunkBytes).max().orElse(0);
+    return new CowStore(
+        snapshot.originBytes(), extentBytes, chunk == 0 ? USUAL_CHUNK_BYTES : chunk);
+  }
+
+  /// The store in whole extents, never more than is of use.
+  long extents(StoreSize size) {
+    long wanted =
+        switch (size) {
+          case StoreSize.Bytes(var bytes) -> Math.ceilDiv(bytes, extentBytes);
+          case StoreSize.OfOrigin(var percent) -> extentsFor(share(percent));
+        };
+    return Math.clamp(wanted, 1, largestExtents());
+  }
+
+  /// With this many extents it cannot overflow.
+  public long largestExtents() {
+    return extentsFor(originBytes);
+  }
+
+  /// A share of the origin in whole extents, as LVM counts it.
+  private long share(int percent) {
+    long originExtents = Math.ceilDiv(originBytes, extentBytes);
+    return Math.ceilDiv(originExtents * percent, 100) * extentBytes;
+  }
+
+  private long extentsFor(long dataBytes) {
+    long chunks = Math.ceilDiv(dataBytes, chunkBytes);
+    long tables = Math.ceilDiv(chunks, chunkBytes / EXCEPTION_BYTES) + 1;
+    return Math.ceilDiv((chunks + tables) * chunkBytes, extentBytes);
+  }
+}

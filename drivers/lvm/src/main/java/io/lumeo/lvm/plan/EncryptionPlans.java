@@ -1,0 +1,241 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.common.text.Words;
+import io.lumeo.lvm.inventory.CryptMapping;
+import io.lumeo.lvm.inventory.HostState.Content;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Busy;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change.Lock;
+import io.lumeo.storage.plan.Change.Unlock;
+import io.lumeo.storage.plan.Draft;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// Plans that encrypt volumes with LUKS2, unlock and lock them.
+///
+/// A key is a file on the host, read there by `cryptsetup`. Lumeo knows only its path and stores
+/// that in a volume tag, since growth and inspections need the key. Snapshots and clones share the
+/// header, and so the tag.
+public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
+  public static final String TOOL = "cryptsetup";
+
+  /// The LUKS2 header, which reduces the usable size.
+  private static final long HEADER_BYTES = 16L << 20;
+
+  static void check(PlanContext context, long sizeBytes, String keyFile) throws StorageFailure {
+    Guards.hasTool(context.inputs(), TOOL, TOOL);
+    Names.checkKeyFile(keyFile);
+    if (sizeBytes <= HEADER_BYTES) {
+      throw new Refused(
+          "an encrypted volume is larger than %s, which its header takes"
+              .formatted(Words.bytes(HEADER_BYTES)));
+    }
+  }
+
+  /// Adds steps that encrypt and unlock a volume that this plan has just created. Existing volumes
+  /// are never encrypted: that would destroy their data.
+  void encrypt(String name, Condition.Kind kind, String keyFile) {
+    var full = context.in(name);
+    var format = new ArrayList<>(List.of(TOOL, "luksFormat", "--type", "luks2", "--batch-mode"));
+    format.addAll(List.of("--key-file", keyFile, context.device(name)));
+    var encryption =
+        Step.of(
+                "encrypt %s".formatted(full),
+                format,
+                new Condition.Encrypted(context.groupUuid(), name))
+            .requiring(context.made(name, kind), new Condition.Blank(context.groupUuid(), name))
+            .leavingNothing();
+    boolean isThin = kind == Condition.Kind.THIN;
+    builder
+        .step(encryption)
+        .step(unlocking(name, isThin, keyFile))
+        .expect("%s", readAs(name))
+        .note("who loses the key loses what is on %s; keep a copy of it elsewhere", full);
+  }
+
+  private String readAs(String name) {
+    return "what is on %s is read and written as %s"
+        .formatted(
+            context.in(name), CryptMapping.path(CryptMapping.nameFor(context.groupName(), name)));
+  }
+
+  /// Allows discards for thin volumes only. Their pool sees block usage anyway and needs discards;
+  /// elsewhere they would only reveal the empty blocks to a thief.
+  private Step unlocking(String name, boolean isThin, String keyFile) {
+    var device = CryptMapping.nameFor(context.groupName(), name);
+    return Step.of(
+            "unlock %s".formatted(context.in(name)),
+            opening(context.device(name), keyFile, device, isThin ? "--allow-discards" : ""),
+            new Condition.Open(context.groupUuid(), name, true))
+        .undoneBy(closing(device));
+  }
+
+  /// The command that unlocks a device as `/dev/mapper/NAME`.
+  ///
+  /// @param option one more, or nothing
+  public static List<String> opening(String device, String keyFile, String name, String option) {
+    var arguments = new ArrayList<>(List.of(TOOL, "open", "--type", "luks"));
+    if (!option.isEmpty()) {
+      arguments.add(option);
+    }
+    arguments.addAll(List.of("--key-file", keyFile, device, name));
+    return arguments;
+  }
+
+  public static List<String> closing(String name) {
+    return List.of(TOOL, "close", name);
+  }
+
+  Draft<Step> unlock(Unlock change) throws StorageFailure {
+    var volume = context.volume(change.volume());
+    var content = encrypted(volume);
+    var known = OwnTags.keyFileIn(volume.tags());
+    var keyFile = keyFile(volume, change.keyFile(), known);
+    var unlocked = content.unlocked();
+    builder.touching(volume);
+    if (unlocked != null && known.equals(Optional.of(keyFile))) {
+      return builder.alreadySo(
+          "%s is unlocked already, as %s".formatted(volume.fullName(), unlocked.path()));
+    }
+    if (unlocked == null) {
+      builder
+          .step(unlocking(volume.name(), volume.isThin(), keyFile))
+          .expect("%s", readAs(volume.name()));
+    } else {
+      var test = new ArrayList<>(List.of(TOOL, "open", "--type", "luks", "--test-passphrase"));
+      test.addAll(List.of("--key-file", keyFile, context.device(volume.name())));
+      builder.step(
+          Step.harmless("see whether the key opens %s".formatted(volume.fullName()), test));
+    }
+    return known.equals(Optional.of(keyFile)) ? builder.build() : remember(volume, keyFile, known);
+  }
+
+  private Draft<Step> remember(VolumeRow volume, String keyFile, Optional<String> known) {
+    var add = new TreeSet<>(List.of(OwnTags.keyFile(keyFile)));
+    var remove = new TreeSet<>(known.map(OwnTags::keyFile).stream().toList());
+    return builder
+        .backUp()
+        .step(VolumePlans.tagging(volume, volume.name(), add, remove))
+        .expect("a tag of %s says where its key is", volume.fullName())
+        .build();
+  }
+
+  private static String keyFile(VolumeRow volume, @Nullable String named, Optional<String> known)
+      throws Refused {
+    if (named != null) {
+      Names.checkKeyFile(named);
+    }
+    return Optional.ofNullable(named)
+        .or(() -> known)
+        .orElseThrow(() ->
+            new Refused(
+                "nobody has said where the key of %s is; say it this once: --key-file FILE"
+                    .formatted(volume.fullName())));
+  }
+
+  /// The key file of a snapshot: from its own tag, else its origin's. A copy's origin is on another
+  /// host, so the tag of any copy of the same volume is used.
+  public static String keyFileOf(PlanContext context, VolumeRow snapshot)
+      throws StorageFailure.Unsupported {
+    var origin = snapshot.originUuid();
+    return OwnTags.keyFileIn(snapshot.tags())
+        .or(() ->
+            context.group().volumes().stream()
+                .filter(volume -> volume.uuid().equals(origin) || isCopyOf(origin, volume))
+                .flatMap(volume -> OwnTags.keyFileIn(volume.tags()).stream())
+                .findFirst())
+        .orElseThrow(() ->
+            new StorageFailure.Unsupported(
+                "%s is encrypted, and nothing can be said of what is in it before somebody says where its key is"
+                    .formatted(snapshot.fullName()),
+                RemedyAction.UNLOCK_VOLUME
+                    .of(
+                        snapshot.origin().isEmpty()
+                            ? snapshot.fullName()
+                            : context.in(snapshot.origin()),
+                        "FILE")
+                    .withInstruction("run: {command}")));
+  }
+
+  private static boolean isCopyOf(String origin, VolumeRow volume) {
+    return OwnTags.copiedIn(volume.tags()).isPresent()
+        && OwnTags.originIn(volume.tags()).filter(origin::equals).isPresent();
+  }
+
+  Draft<Step> lock(Lock change) throws StorageFailure {
+    var volume = context.volume(change.volume());
+    var content = encrypted(volume);
+    var unlocked = content.unlocked();
+    builder.touching(volume);
+    if (unlocked == null) {
+      return builder.alreadySo("%s is locked already".formatted(volume.fullName()));
+    }
+    if (content.mounted()) {
+      throw new Busy(
+          "%s is mounted at %s; unmount it first"
+              .formatted(volume.fullName(), Words.printable(content.mountPoints().getFirst())));
+    }
+    var step =
+        Step.of(
+            "lock %s".formatted(volume.fullName()),
+            closing(unlocked.name()),
+            new Condition.Open(context.groupUuid(), volume.name(), false));
+    var keyFile = OwnTags.keyFileIn(volume.tags());
+    return builder
+        .step(
+            keyFile.isEmpty()
+                ? step
+                : step.undoneBy(
+                    opening(
+                        context.device(volume.name()),
+                        keyFile.get(),
+                        unlocked.name(),
+                        unlocked.discards() ? "--allow-discards" : "")))
+        .expect("nobody reads what is on %s without its key", volume.fullName())
+        .build();
+  }
+
+  private Content encrypted(VolumeRow volume) throws StorageFailure {
+    Guards.visible(volume);
+    Guards.isNotAPool(volume);
+    Guards.hasTool(context.inputs(), TOOL, TOOL);
+    if (!volume.active()) {
+      throw new Refused("%s is inactive; activate it first".formatted(volume.fullName()));
+    }
+    var content = context.content(volume);
+    if (!content.isEncrypted()) {
+      throw new Refused("%s is not encrypted".formatted(volume.fullName()));
+    }
+    return content;
+  }
+
+  /// The step that resizes the dm-crypt mapping to fill its volume.
+  ///
+  /// @throws Refused if that needs a key and none is known
+  static Step growth(VolumeRow volume, CryptMapping unlocked) throws Refused {
+    var arguments = new ArrayList<>(List.of(TOOL, "resize"));
+    var keyFile = OwnTags.keyFileIn(volume.tags());
+    if (keyFile.isPresent()) {
+      arguments.addAll(List.of("--key-file", keyFile.get()));
+    } else if (unlocked.asksForKey()) {
+      throw new Refused(
+          "%s is encrypted and grows only for who has its key".formatted(volume.fullName()),
+          RemedyAction.UNLOCK_VOLUME
+              .of(volume.fullName(), "FILE")
+              .withInstruction("say where that is: {command}"));
+    }
+    arguments.add(unlocked.name());
+    return Step.on(
+        volume,
+        "let %s show all of %s".formatted(unlocked.path(), volume.fullName()),
+        arguments,
+        new Condition.ShowsAll(volume.uuid(), volume.fullName()));
+  }
+}

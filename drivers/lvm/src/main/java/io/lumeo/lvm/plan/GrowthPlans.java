@@ -1,0 +1,293 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.common.text.Words;
+import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.inventory.HostState.Content;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.plan.Change.ExtendVolume;
+import io.lumeo.storage.plan.Change.GrowFileSystem;
+import io.lumeo.storage.plan.Change.Trim;
+import io.lumeo.storage.plan.Change.WithFileSystem;
+import io.lumeo.storage.plan.Draft;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/// Plans that extend volumes and their file systems, and trim them.
+///
+/// Growth takes two steps, and a crash may come between them: a volume larger than its file system
+/// is unfinished, not an error. An encrypted volume takes a third, for its dm-crypt mapping.
+record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
+  private static final Set<String> EXT = Set.of("ext2", "ext3", "ext4");
+
+  Draft<Step> extend(ExtendVolume change) throws StorageFailure {
+    var volume = growable(change.volume());
+    Guards.isGrowth(context, volume.fullName(), volume.sizeBytes(), change.sizeBytes());
+    builder.touching(volume);
+    boolean withFileSystem = growsFileSystem(volume, change.fileSystem());
+    long now = context.extents(volume.sizeBytes());
+    long wanted = context.extents(change.sizeBytes());
+    if (wanted == now) {
+      return finishGrowth(volume, withFileSystem);
+    }
+    Guards.canGrowWhileActive(context, volume);
+    var stored = context.group().behindCache(volume);
+    var demand = SpaceDemand.of(stored, wanted - now);
+    demand.checkRoom(context);
+    Guards.staysInOnePiece(context, stored, demand);
+    checkPool(stored);
+    if (withFileSystem) {
+      contentGrowthSteps(volume, true); // refused before the volume is touched, not after
+    }
+    extendTo(volume, now + demand.extents(), change.sizeBytes(), demand);
+    if (withFileSystem) {
+      contentGrowthSteps(volume, true).forEach(builder::step);
+      builder.expect("the file system fills it");
+    } else {
+      builder.note("what lies on the volume is left as it is");
+    }
+    return builder.build();
+  }
+
+  private boolean growsFileSystem(VolumeRow volume, WithFileSystem wanted) {
+    return switch (wanted) {
+      case GROW -> true;
+      case LEAVE -> false;
+      case GROW_IF_SEEN ->
+          volume.active()
+              && context
+                  .host()
+                  .content(volume.uuid())
+                  .filter(seen -> !seen.isLocked() && !seen.ambivalent() && isGrowable(seen.type()))
+                  .isPresent();
+    };
+  }
+
+  private VolumeRow growable(String uuid) throws StorageFailure {
+    var volume = context.volume(uuid);
+    Guards.visible(volume);
+    Guards.isNotAPool(volume);
+    Guards.settled(volume);
+    if (volume.isClassicSnapshot()) {
+      throw new Refused(
+          "%s is a classic snapshot: it is its store that can be extended"
+              .formatted(volume.fullName()));
+    }
+    return volume;
+  }
+
+  private void checkPool(VolumeRow volume) throws StorageFailure {
+    var pool = context.group().volume(volume.pool());
+    if (volume.isThin() && pool.isPresent()) {
+      Guards.poolIsHealthy(context.host(), pool.get());
+      builder.note(
+          "no space is taken in %s before it is written to; the pool must be watched",
+          pool.get().fullName());
+    }
+  }
+
+  private void extendTo(VolumeRow volume, long extents, long wantedBytes, SpaceDemand demand) {
+    var name = volume.fullName();
+    var title = "extend %s to %s".formatted(name, context.size(extents));
+    builder
+        .backUp()
+        .step(extension(context, title, volume, extents))
+        .expect("%s: %s → %s", name, Words.bytes(volume.sizeBytes()), context.size(extents));
+    if (demand.taken() > 0) {
+      builder.expect(
+          "%s: %d extents (%s) taken",
+          context.groupName(), demand.taken(), context.size(demand.taken()));
+    }
+    if (extents * context.extentBytes() != wantedBytes) {
+      builder.note("rounded up to whole extents and stripes: %s", context.size(extents));
+    }
+    builder.note("a volume is never made smaller again");
+  }
+
+  /// The `lvextend` step of a volume, a snapshot's store or a pool's data.
+  static Step extension(PlanContext context, String title, VolumeRow volume, long extents) {
+    return Step.on(
+        volume,
+        title,
+        LvmCommand.of("lvextend", "-l", Long.toString(extents), volume.fullName()),
+        new Condition.Sized(volume.uuid(), volume.fullName(), extents * context.extentBytes()));
+  }
+
+  /// The volume has the wanted size; its file system may not.
+  private Draft<Step> finishGrowth(VolumeRow volume, boolean withFileSystem) throws StorageFailure {
+    if (withFileSystem && !fillsIt(volume)) {
+      contentGrowthSteps(volume, false).forEach(builder::step);
+      return builder
+          .expect("the file system fills %s", volume.fullName())
+          .note("%s is as large already; its file system is not", volume.fullName())
+          .build();
+    }
+    return builder.alreadySo("%s is as large already".formatted(volume.fullName()));
+  }
+
+  Draft<Step> growFileSystem(GrowFileSystem change) throws StorageFailure {
+    var volume = growable(change.volume());
+    builder.touching(volume);
+    var steps = contentGrowthSteps(volume, false);
+    if (fillsIt(volume)) {
+      return builder.alreadySo("the file system fills %s already".formatted(volume.fullName()));
+    }
+    steps.forEach(builder::step);
+    return builder.expect("the file system fills %s", volume.fullName()).build();
+  }
+
+  private boolean fillsIt(VolumeRow volume) {
+    return new Condition.FileSystemFills(volume.uuid(), volume.fullName()).holds(context.host());
+  }
+
+  /// The steps that grow the dm-crypt mapping, if any, and then the file system.
+  ///
+  /// @param larger whether the volume is extended right before
+  /// @throws Refused if it is of a type, or in a state, in which it cannot be grown safely
+  private List<Step> contentGrowthSteps(VolumeRow volume, boolean larger) throws StorageFailure {
+    if (!volume.active()) {
+      throw new Refused(
+          "%s is inactive, so nobody can see what lies on it; activate it, or grow the volume only"
+              .formatted(volume.fullName()));
+    }
+    var content = context.content(volume);
+    if (content.isLocked()) {
+      throw new Refused(
+          "%s is encrypted and locked, so nobody can see what lies on it"
+              .formatted(volume.fullName()),
+          RemedyAction.UNLOCK_VOLUME
+              .of(volume.fullName())
+              .withInstruction("unlock it ({command}), or grow the volume only"));
+    }
+    if (content.ambivalent() || !isGrowable(content.type())) {
+      throw new Refused(
+          "%s holds %s, which Lumeo does not grow; ask for the volume only, and grow the rest with its own tools"
+              .formatted(volume.fullName(), describe(content)));
+    }
+    if (volume.readOnly() || content.mountedReadOnly()) {
+      throw new Refused(
+          "the file system on %s is read-only now; make it writeable first"
+              .formatted(volume.fullName()));
+    }
+    var steps = new ArrayList<Step>();
+    var unlocked = content.unlocked();
+    if (unlocked != null && (larger || !showsAll(volume))) {
+      Guards.hasTool(context.inputs(), EncryptionPlans.TOOL, EncryptionPlans.TOOL);
+      steps.add(EncryptionPlans.growth(volume, unlocked));
+    }
+    steps.addAll(content.type().equals("xfs") ? xfs(volume, content) : ext(volume, content));
+    return steps;
+  }
+
+  private boolean showsAll(VolumeRow volume) {
+    return new Condition.ShowsAll(volume.uuid(), volume.fullName()).holds(context.host());
+  }
+
+  private static boolean isGrowable(String type) {
+    return EXT.contains(type) || type.equals("xfs");
+  }
+
+  private static String describe(Content content) {
+    if (content.ambivalent()) {
+      return "signatures of several types";
+    }
+    return content.type().isEmpty() ? "nothing that is recognised" : "a " + content.type();
+  }
+
+  /// XFS grows only while mounted, and is named by its mount point: by its device, newer versions
+  /// of xfs_growfs do not find it from inside another mount namespace.
+  private List<Step> xfs(VolumeRow volume, Content content) throws StorageFailure {
+    Guards.hasTool(context.inputs(), "xfs_growfs", "xfsprogs");
+    if (!content.mounted()) {
+      throw new Refused(
+          "%s holds an XFS that is not mounted, and XFS grows only while mounted; mount it first"
+              .formatted(volume.fullName()));
+    }
+    return List.of(fileSystemStep(volume, List.of("xfs_growfs", content.mountPoints().getFirst())));
+  }
+
+  private List<Step> ext(VolumeRow volume, Content content) throws StorageFailure {
+    Guards.hasTool(context.inputs(), "resize2fs", "e2fsprogs");
+    var unlocked = content.unlocked();
+    var device = unlocked == null ? context.device(volume.name()) : unlocked.path();
+    var growth = fileSystemStep(volume, List.of("resize2fs", device));
+    if (content.mounted()) {
+      return List.of(growth);
+    }
+    Guards.hasTool(context.inputs(), "e2fsck", "e2fsprogs");
+    // e2fsck exits with 1 after safe automatic repairs.
+    var check =
+        Step.harmless(
+                "check the file system on %s".formatted(volume.fullName()),
+                List.of("e2fsck", "-f", "-p", device))
+            .acceptingExits(0, 1)
+            .within(Step.LONG);
+    if (unlocked != null) {
+      return List.of(check, growth); // the volume is in use by that; e2fsck sees if the device is
+    }
+    Guards.notInUse(volume);
+    return List.of(
+        check.requiring(new Condition.NotInUse(volume.uuid(), volume.fullName())), growth);
+  }
+
+  private static Step fileSystemStep(VolumeRow volume, List<String> arguments) {
+    return Step.on(
+            volume,
+            "let the file system fill %s".formatted(volume.fullName()),
+            arguments,
+            new Condition.FileSystemFills(volume.uuid(), volume.fullName()))
+        .within(Step.LONG);
+  }
+
+  Draft<Step> trim(Trim change) throws StorageFailure {
+    var volume = context.volume(change.volume());
+    Guards.visible(volume);
+    Guards.settled(volume);
+    Guards.hasTool(context.inputs(), "fstrim", "util-linux");
+    var content = context.content(volume);
+    if (!content.mounted()) {
+      throw new Refused(
+          "%s is not mounted, and only a mounted file system can be trimmed"
+              .formatted(volume.fullName()));
+    }
+    if (content.mountedReadOnly()) {
+      throw new Refused(
+          "%s is mounted read-only, and such a file system cannot be trimmed"
+              .formatted(volume.fullName()));
+    }
+    var unlocked = content.unlocked();
+    if (unlocked != null && !unlocked.discards()) {
+      throw new Refused(
+          "%s was unlocked without discards, so a trim would free nothing; let it have them: cryptsetup refresh --allow-discards %s"
+              .formatted(volume.fullName(), unlocked.name()));
+    }
+    var pool = context.group().volume(volume.pool());
+    if (pool.isPresent()) {
+      takesDiscards(pool.get());
+      builder
+          .expect("%s: what only freed files held comes back", pool.get().fullName())
+          .note("only whole chunks come back, and none that a snapshot still holds");
+    }
+    var point = content.mountPoints().getFirst();
+    return builder
+        .touching(volume)
+        .step(
+            Step.of(
+                    "trim %s".formatted(Words.printable(point)),
+                    List.of("fstrim", "-v", point),
+                    new Condition.Repeated())
+                .within(Step.LONG))
+        .build();
+  }
+
+  private static void takesDiscards(VolumeRow pool) throws Refused {
+    if (pool.discards().equals("ignore")) {
+      throw new Refused(
+          "%s ignores discards, so a trim would free nothing; set its discards to passdown first"
+              .formatted(pool.fullName()));
+    }
+  }
+}

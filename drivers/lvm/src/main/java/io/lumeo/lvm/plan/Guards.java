@@ -1,0 +1,526 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.common.text.Words;
+import io.lumeo.lvm.health.Diagnosis;
+import io.lumeo.lvm.inventory.HostState;
+import io.lumeo.lvm.inventory.HostState.Content;
+import io.lumeo.lvm.report.DeviceRow;
+import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.lvm.report.LvmWarning;
+import io.lumeo.lvm.report.SegmentRow;
+import io.lumeo.lvm.report.TargetStatus;
+import io.lumeo.lvm.report.TargetStatus.ThinPool;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageFailure.Busy;
+import io.lumeo.storage.StorageFailure.OutOfSpace;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.naming.OwnTags;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+
+/// Safety checks for plans. Each refuses, in one sentence, something known to lose data or to make
+/// LVM fail halfway.
+public final class Guards {
+  /// lvmthin(7): what a pool's metadata can be at most, 15.8125 GiB.
+  public static final long LARGEST_METADATA_BYTES = 16_978_542_592L;
+
+  static final long SMALLEST_METADATA_BYTES = 2L << 20;
+
+  /// LVM keeps so much metadata free before it makes another thin volume, or a quarter if less.
+  private static final long METADATA_HEADROOM_BYTES = 4L << 20;
+
+  /// What can be extended by adding extents at its end, with its devices counted.
+  private static final Pattern EXTENDABLE =
+      Pattern.compile("linear|striped|mirror|thin|raid(?:[014]|[56](?:_.*)?|10(?:_near)?)");
+
+  private Guards() {}
+
+  // --- groups
+
+  static void writable(HostState host, LvmReport.Group group) throws Refused {
+    var row = group.group();
+    var name = row.name();
+    if (host.report().groups().stream().filter(g -> g.group().name().equals(name)).count() > 1) {
+      throw new Refused(
+          "two groups are called %s, and LVM's commands cannot tell them apart; rename one: vgrename %s NEWNAME"
+              .formatted(name, row.uuid()));
+    }
+    if (row.exported()) {
+      throw new Refused("group %s is exported; vgimport it first".formatted(name));
+    }
+    if (row.partial()) {
+      throw new Refused(
+          "group %s lacks %d of its devices; bring them back before anything in it is changed"
+              .formatted(name, Math.max(1, row.missingDevices())));
+    }
+    if (row.shared()) {
+      throw new Refused(
+          "group %s is shared with other hosts through lvmlockd; change it there".formatted(name));
+    }
+    if (Diagnosis.isForeign(row, host.settings().systemId())) {
+      throw new Refused(
+          "group %s belongs to host %s; change it there"
+              .formatted(name, Words.printable(row.systemId())));
+    }
+    hasNoDuplicates(host, group.devices());
+    if (!row.attributes().writeable()) {
+      throw new Refused("group %s is read-only; vgchange -p rw it first".formatted(name));
+    }
+  }
+
+  /// LVM refuses to write the metadata of such devices, as it may have chosen the copy.
+  static void hasNoDuplicates(HostState host, List<DeviceRow> devices) throws Refused {
+    for (var warning : LvmWarning.in(host.report().messages())) {
+      for (var device : devices) {
+        if (warning.kind() == LvmWarning.Kind.DUPLICATE && warning.detail().equals(device.uuid())) {
+          throw new Refused(
+              "%s and %s are the same physical volume, and LVM may have chosen the wrong one; detach the copy, or hide it from LVM"
+                  .formatted(device.path(), warning.subject()));
+        }
+      }
+    }
+  }
+
+  /// `vgimportclone` gives a copied group and its devices new uuids, and its volumes none.
+  static void isOnce(String uuid, List<LvmReport.Group> groups) throws Refused {
+    if (groups.size() > 1) {
+      throw new Refused(
+          "%s and %s are copies of one group, so that %s is in both and nobody can tell which is meant; deactivate the one that is not used here and vgexport it"
+              .formatted(
+                  groups.get(0).group().name(),
+                  groups.get(1).group().name(),
+                  Words.printable(uuid)));
+    }
+  }
+
+  static void groupNameIsUsable(String name) throws Refused {
+    if (!name.matches("[a-zA-Z0-9+_.][a-zA-Z0-9+_.-]*")) {
+      throw new Refused(
+          "group '%s' has a name that LVM itself would not take".formatted(Words.printable(name)));
+    }
+  }
+
+  static void deviceOfGroup(PlanContext context, String path) throws Refused {
+    Names.checkDevice(path);
+    var device = context.group().device(path);
+    if (device.isEmpty()) {
+      throw new Refused(
+          "%s is not a device of group %s; add it first".formatted(path, context.groupName()));
+    }
+    if (!device.get().allocatable()) {
+      throw new Refused(
+          "%s takes no new extents: it is missing or closed to allocation".formatted(path));
+    }
+  }
+
+  /// LVM would give out extents that lie beyond the end of the device.
+  static void hasNoShrunkDevice(LvmReport.Group group) throws Refused {
+    for (var device : group.devices()) {
+      if (device.allocatable() && device.freeBytes() > 0 && device.unusedBytes() < 0) {
+        throw new Refused(
+            "%s has shrunk, and group %s counts space that is not there; give the device its size back"
+                .formatted(device.path(), group.group().name()));
+      }
+    }
+  }
+
+  static void deviceIsBlank(String path, Content content) throws Refused {
+    if (content.ambivalent() || !content.type().isEmpty()) {
+      throw new Refused(
+          "%s holds %s; wipe it yourself (wipefs -a) if nothing on it is wanted"
+              .formatted(
+                  path,
+                  content.ambivalent() ? "signatures of several types" : "a " + content.type()));
+    }
+    if (content.mounted()) {
+      throw new Refused("%s is mounted; unmount it first".formatted(path));
+    }
+  }
+
+  // --- volumes
+
+  public static void visible(VolumeRow volume) throws Refused {
+    if (volume.hidden() || volume.role().contains("private")) {
+      throw new Refused(
+          "%s is a part of another volume or is being merged; it is not changed by itself"
+              .formatted(volume.fullName()));
+    }
+  }
+
+  static void settled(VolumeRow volume) throws Refused {
+    if (volume.converting()) {
+      throw new Refused(
+          "%s is being converted; wait until lvs shows it is not".formatted(volume.fullName()));
+    }
+    if (hasMerge(volume)) {
+      throw new Refused(
+          "%s has a merge to come or going on".formatted(volume.fullName()),
+          RemedyAction.ACTIVATE_VOLUME
+              .of(volume.fullName())
+              .withInstruction("to let it end, unmount it and run: {command}"));
+    }
+    if (volume.mergeFailed()) {
+      throw new Refused(
+          "a merge into %s has failed; look at the kernel's log before anything else is done to it"
+              .formatted(volume.fullName()));
+    }
+    if (volume.suspended().isYes()) {
+      throw new Refused(
+          "%s is suspended, so whatever touches it waits; dmsetup resume it when it is known why"
+              .formatted(volume.fullName()));
+    }
+  }
+
+  /// Whether a snapshot is being merged into it, or will be. Of thin volumes only the letter tells.
+  static boolean hasMerge(VolumeRow volume) {
+    return volume.merging() || volume.attributes().isMergingOrigin();
+  }
+
+  static void notInUse(VolumeRow volume) throws Busy {
+    if (volume.open().isYes()) {
+      boolean isEncrypted = OwnTags.keyFileIn(volume.tags()).isPresent();
+      throw new Busy(
+          "%s is in use".formatted(volume.fullName()),
+          isEncrypted
+              ? RemedyAction.LOCK_VOLUME
+                  .of(volume.fullName())
+                  .withInstruction("unmount it and lock it: {command}")
+              : Remedy.manual("unmount it and close what has it open"));
+    }
+  }
+
+  /// A delta omits data outside the pool. An external origin shows through the holes of a volume
+  /// and of all snapshots descended from it.
+  public static void canBeCopied(PlanContext context, VolumeRow volume)
+      throws Refused, Unsupported {
+    visible(volume);
+    isNotAPool(volume);
+    if (!volume.isThin()) {
+      throw new Unsupported(
+          "%s is not thin, and only of thin snapshots is it known what has changed; copy its files instead"
+              .formatted(volume.fullName()));
+    }
+    var origin = context.group().volume(volume.origin());
+    while (origin.isPresent()) {
+      if (!origin.get().poolUuid().equals(volume.poolUuid())) {
+        throw new Unsupported(
+            "%s shows what lies on %s outside its pool, which is not carried; copy that first"
+                .formatted(volume.fullName(), origin.get().fullName()));
+      }
+      origin = context.group().volume(origin.get().origin());
+    }
+  }
+
+  public static void isNotAPool(VolumeRow volume) throws Refused {
+    if (volume.isThinPool()) {
+      throw new Refused(
+          "%s is a thin pool with other volumes inside; it is not handled as a volume"
+              .formatted(volume.fullName()));
+    }
+  }
+
+  static void isAPool(VolumeRow volume) throws Refused {
+    if (!volume.isThinPool()) {
+      throw new Refused("%s is not a thin pool".formatted(volume.fullName()));
+    }
+  }
+
+  static void madeByLumeo(VolumeRow volume) throws Refused {
+    if (!volume.tags().contains(OwnTags.MANAGED)) {
+      throw new Refused(
+          "%s was not made by Lumeo (it has no tag %s), and Lumeo removes only what it made"
+              .formatted(volume.fullName(), OwnTags.MANAGED));
+    }
+  }
+
+  static void hasNoClassicSnapshots(PlanContext context, VolumeRow volume) throws Refused {
+    var snapshots = context.classicSnapshotsOf(volume);
+    if (!snapshots.isEmpty() || volume.hasClassicSnapshots()) {
+      throw new Refused(
+          "%s has classic snapshots, which would go with it; remove them first"
+              .formatted(volume.fullName()));
+    }
+  }
+
+  /// LVM refuses this only after the plan's first steps have been done.
+  static void canGrowWhileActive(PlanContext context, VolumeRow volume) throws Refused {
+    boolean hasSnapshots =
+        volume.hasClassicSnapshots() || !context.classicSnapshotsOf(volume).isEmpty();
+    if (hasSnapshots && volume.active()) {
+      throw new Refused(
+          "%s has classic snapshots and is active, and LVM extends such a volume only while it is inactive; remove the snapshots or deactivate it"
+              .formatted(volume.fullName()));
+    }
+  }
+
+  /// A volume with the allocation policy `contiguous` gets only what is free right behind it.
+  static void staysInOnePiece(PlanContext context, VolumeRow volume, SpaceDemand demand)
+      throws OutOfSpace {
+    boolean isContiguous = volume.attributes().isContiguous(context.group().group().attributes());
+    var behind = isContiguous ? context.extentsBehind(volume) : OptionalLong.empty();
+    if (behind.isPresent() && demand.taken() > behind.getAsLong()) {
+      long free = behind.getAsLong();
+      throw new OutOfSpace(
+          "%s is to lie in one piece, and behind it %s are free of the %s it would take; let it lie anywhere: lvchange --alloc normal %s"
+              .formatted(
+                  volume.fullName(),
+                  context.size(free),
+                  context.size(demand.taken()),
+                  volume.fullName()),
+          (demand.taken() - free) * context.extentBytes());
+    }
+  }
+
+  /// What was rounded up to whole extents before may be asked for again.
+  static void isGrowth(PlanContext context, String name, long nowBytes, long wantedBytes)
+      throws Refused {
+    if (context.extents(wantedBytes) < context.extents(nowBytes)) {
+      throw new Refused(
+          "%s is %s and would become smaller; Lumeo never makes anything smaller, as that cuts off data"
+              .formatted(name, Words.bytes(nowBytes)));
+    }
+  }
+
+  static void isExtendable(String name, SegmentRow last) throws Unsupported {
+    if (!EXTENDABLE.matcher(last.type()).matches()) {
+      throw new Unsupported(
+          "%s is of type %s, whose extension Lumeo does not plan; use lvextend"
+              .formatted(name, Words.printable(last.type())));
+    }
+  }
+
+  // --- snapshots
+
+  public static void snapshotIsValid(VolumeRow snapshot) throws Refused {
+    if (snapshot.snapshotInvalid()) {
+      throw new Refused(
+          "snapshot %s has overflowed and its content is lost; remove it, nothing brings it back"
+              .formatted(snapshot.fullName()));
+    }
+  }
+
+  static void thinTakesNoStore(VolumeRow origin) throws Refused {
+    if (origin.isThin()) {
+      throw new Refused(
+          "%s is thin, and a snapshot with a store of its own would be a classic one on top: slow, and lost when the store overflows; leave the store's size out"
+              .formatted(origin.fullName()));
+    }
+  }
+
+  static void originOfClassic(VolumeRow origin) throws Refused {
+    if (origin.isClassicSnapshot()) {
+      throw new Refused(
+          "%s is a classic snapshot, and LVM makes no snapshots of those"
+              .formatted(origin.fullName()));
+    }
+    if (origin.layout().contains("cache") && origin.layout().contains("pool")) {
+      throw new Refused("%s is a cache pool, not a volume".formatted(origin.fullName()));
+    }
+  }
+
+  static void isNotCachedThin(PlanContext context, VolumeRow origin) throws Unsupported {
+    if (origin.isCached() && context.group().behindCache(origin).isThin()) {
+      throw new Unsupported(
+          "%1$s is a thin volume with a cache of its own, and LVM takes no thin snapshots of those; cache its pool instead, after: lvconvert --uncache %1$s"
+              .formatted(origin.fullName()));
+    }
+  }
+
+  /// An older LVM fails half way, says that the cache needs a repair, and leaves the store behind.
+  static void cacheTakesSnapshots(PlanContext context, VolumeRow origin) throws Unsupported {
+    var version = context.inputs().version();
+    if (context.group().hasCacheVolume(origin) && version != null && !version.isAtLeast(2, 3, 24)) {
+      throw new Unsupported(
+          "%s is cached with --cachevol, and LVM %s fails at snapshots of such a volume; cache it with --cachepool, or upgrade LVM to 2.03.24"
+              .formatted(origin.fullName(), version));
+    }
+  }
+
+  static void isSnapshotOf(VolumeRow snapshot, VolumeRow volume) throws Refused {
+    boolean sharesStorage =
+        snapshot.isClassicSnapshot()
+            ? snapshot.origin().equals(volume.name())
+            : snapshot.isThin() && snapshot.poolUuid().equals(volume.poolUuid());
+    if (!sharesStorage
+        || !snapshot.originUuid().equals(volume.uuid())
+        || OwnTags.isArriving(snapshot.tags())) {
+      throw new Refused(
+          "%s is not known to be a snapshot of %s; make a clone of it instead"
+              .formatted(snapshot.fullName(), volume.fullName()));
+    }
+  }
+
+  /// LVM merges a damaged classic snapshot without complaint, which destroys the origin.
+  static void storeIsIntact(VolumeRow snapshot) throws Refused {
+    snapshotIsValid(snapshot);
+    if (!snapshot.isClassicSnapshot() || snapshot.hasIntactStore()) {
+      return;
+    }
+    throw new Refused(
+        snapshot.active()
+            ? "the store of %s is full or truncated, and merging it could destroy its origin; copy the readable files out of it instead"
+                .formatted(snapshot.fullName())
+            : "%s is inactive, so its store cannot be checked; activate its origin first"
+                .formatted(snapshot.fullName()));
+  }
+
+  /// `lvremove` also removes the thin volumes that read through a volume.
+  static void isNoExternalOrigin(VolumeRow volume) throws Refused {
+    if (volume.role().contains("extthinorigin")) {
+      throw new Refused(
+          "%s is the external origin of other volumes, which would be removed with it; remove them first"
+              .formatted(volume.fullName()));
+    }
+  }
+
+  // --- thin pools
+
+  /// LVM records the deletion of a thin volume even if the pool rejects it. Their transaction ids
+  /// then differ, and no volume of the pool can be activated.
+  static void poolAllowsDeletionOf(PlanContext context, VolumeRow volume) throws Refused {
+    var pool = context.group().volume(volume.pool());
+    if (pool.isPresent()) {
+      poolIsHealthy(context.host(), pool.get());
+    }
+  }
+
+  public static void poolIsHealthy(HostState host, VolumeRow pool) throws Refused {
+    poolTakesMetadata(host, pool);
+    var kernel = host.status().get(pool.uuid());
+    if (pool.healthStatus().equals("metadata_read_only")
+        || (kernel instanceof ThinPool running && running.mode() == ThinPool.Mode.READ_ONLY)) {
+      throw new Refused(
+          "the metadata of %s are read-only, as they are full or could not be written; extend them, or deactivate the pool and plan their repair"
+              .formatted(pool.fullName()));
+    }
+    if (kernel instanceof ThinPool running && !host.isUsedExternally(pool)) {
+      transactionAgrees(pool, running);
+    }
+  }
+
+  /// LVM and the kernel each count thin volume creations and deletions. A mismatch means that one
+  /// is stale, as after `vgcfgrestore`.
+  private static void transactionAgrees(VolumeRow pool, ThinPool running) throws Refused {
+    for (var segment : pool.segments()) {
+      var noted = segment.transactionId();
+      if (noted.isPresent() && noted.getAsLong() != running.transactionId()) {
+        throw new Refused(
+            "%s has transaction id %d and LVM's metadata say %d, so LVM would change nothing in it; look again, and if it stays so bring back the metadata that belong to the pool: vgcfgrestore --list %s"
+                .formatted(
+                    pool.fullName(), running.transactionId(), noted.getAsLong(), pool.group()));
+      }
+    }
+  }
+
+  /// Allows read-only metadata, since extending them may be the cure.
+  static void poolTakesMetadata(HostState host, VolumeRow pool) throws Refused {
+    var kernel = host.status().get(pool.uuid());
+    if (host.needsCheck(pool)) {
+      throw new Refused(
+          "the metadata of %s must be checked before anything is changed; deactivate it, then plan its repair"
+              .formatted(pool.fullName()));
+    }
+    if (kernel instanceof TargetStatus.Failed || pool.healthStatus().equals("failed")) {
+      throw new Refused(
+          "%s has failed; deactivate it, then plan the repair of its metadata"
+              .formatted(pool.fullName()));
+    }
+  }
+
+  static void isWhollyInactive(PlanContext context, VolumeRow pool) throws Refused {
+    for (var volume : context.group().volumes()) {
+      boolean inside = volume.pool().equals(pool.name()) || volume.uuid().equals(pool.uuid());
+      if (inside && volume.active()) {
+        throw new Refused(
+            "%s is active, and metadata are repaired only while nothing of the pool is; unmount and deactivate it"
+                .formatted(volume.fullName()));
+      }
+    }
+  }
+
+  /// Each repair sets the old metadata aside; a second would pass off the first repair's result as
+  /// the original.
+  static void wasNotRepaired(PlanContext context, VolumeRow pool) throws Refused {
+    for (var volume : context.group().volumes()) {
+      if (volume.name().matches(Pattern.quote(pool.name()) + "_meta[0-9]+")) {
+        throw new Refused(
+            "%s was repaired before, and %s holds what its metadata were then; look at both with thin_dump before anything is repaired again"
+                .formatted(pool.fullName(), volume.fullName()));
+      }
+    }
+  }
+
+  /// Anticipates LVM's own refusal of a new thin volume or snapshot: see `pool_below_threshold` of
+  /// lvm2.
+  static void poolAdmits(PlanContext context, VolumeRow pool) throws Refused, OutOfSpace {
+    poolIsHealthy(context.host(), pool);
+    if (context.host().isUsedExternally(pool)) {
+      throw new Refused(
+          "another program, such as containerd or Docker, keeps its own thin devices in %s, and LVM's would collide with them; use another pool"
+              .formatted(pool.fullName()));
+    }
+    int threshold =
+        context.host().settings().ruleFor(pool, context.group().group()).thresholdPercent();
+    double data = pool.dataPercent().orElse(0);
+    double metadata = pool.metadataPercent().orElse(0);
+    if (pool.healthStatus().equals("out_of_data") || data >= 100) {
+      throw new OutOfSpace(
+          "the data of %s are full; extend them first".formatted(pool.fullName()), 1);
+    }
+    if (data > threshold) {
+      throw new OutOfSpace(
+          "the data of %s are %.1f %% full and LVM makes no new thin volume above its threshold of %d %%; extend the pool first"
+              .formatted(pool.fullName(), data, threshold),
+          1);
+    }
+    double free = pool.metadataBytes() * (100 - metadata) / 100;
+    double wanted = Math.min(pool.metadataBytes() / 4.0, METADATA_HEADROOM_BYTES);
+    if (metadata > threshold || (pool.metadataPercent().isPresent() && free < wanted)) {
+      throw new OutOfSpace(
+          "the metadata of %s are %.1f %% full and LVM makes no new thin volume then; extend them first"
+              .formatted(pool.fullName(), metadata),
+          1);
+    }
+  }
+
+  /// The same for the pool of a volume, if it is thin.
+  static void poolAdmitsSnapshotOf(PlanContext context, VolumeRow volume)
+      throws Refused, OutOfSpace {
+    var pool = context.group().volume(volume.pool());
+    if (pool.isPresent()) {
+      poolAdmits(context, pool.get());
+    }
+  }
+
+  static void metadataSize(long bytes) throws Refused {
+    if (bytes < SMALLEST_METADATA_BYTES || bytes > LARGEST_METADATA_BYTES) {
+      throw new Refused(
+          "a pool's metadata can be %s to %s, not %s"
+              .formatted(
+                  Words.bytes(SMALLEST_METADATA_BYTES),
+                  Words.bytes(LARGEST_METADATA_BYTES),
+                  Words.bytes(bytes)));
+    }
+  }
+
+  static void chunkSize(long bytes) throws Refused {
+    if (bytes < 64 << 10 || bytes > 1 << 30 || bytes % (64 << 10) != 0) {
+      throw new Refused(
+          "a chunk is a multiple of 64 KiB, up to 1 GiB, not %s".formatted(Words.bytes(bytes)));
+    }
+  }
+
+  // --- file systems
+
+  static void hasTool(PlanInputs inputs, String tool, String from) throws Unsupported {
+    if (inputs.missingTools().contains(tool)) {
+      throw new Unsupported(
+          "the host has no %s, and nothing is done without it; install %s first"
+              .formatted(tool, from));
+    }
+  }
+}

@@ -1,0 +1,36 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change.CreateClone;
+import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.PlanId;
+import java.util.TreeSet;
+
+/// Plans the temporary clone of an inspection. Its tag lets a leftover clone be found and removed.
+public final class InspectionPlans {
+  private static final String NAME = "lumeo-verify-";
+
+  private InspectionPlans() {}
+
+  public static String cloneName(PlanId id) {
+    return NAME + id.brief();
+  }
+
+  public static Draft<Step> cloneOf(String system, PlanContext context, VolumeRow snapshot)
+      throws StorageFailure {
+    var name = cloneName(context.id());
+
+    Guards.poolAdmitsSnapshotOf(context, snapshot);
+    var change = new CreateClone(snapshot.uuid(), name, true, new TreeSet<>());
+    var builder = new LvmPlanBuilder(system, context, change);
+    var naming = builder.newClone(change);
+    naming.tags().add(OwnTags.VERIFY);
+    return builder
+        .backUp()
+        .step(SnapshotPlans.thinSnapshot(context, snapshot.name(), naming, true, false))
+        .expect("a clone of %s to look into", snapshot.fullName())
+        .build();
+  }
+}

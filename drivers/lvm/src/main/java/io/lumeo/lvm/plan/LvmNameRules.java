@@ -1,0 +1,72 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.storage.naming.SnapshotNames;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// LVM's rules for volume names besides the alphabet, from lvm(8) and its sources.
+public final class LvmNameRules {
+  /// No name may begin with one of these.
+  static final List<String> RESERVED_BEGINNINGS = List.of("snapshot", "pvmove");
+
+  /// No name may contain one of these.
+  static final List<String> RESERVED_PARTS =
+      List.of(
+          "_cdata",
+          "_cmeta",
+          "_corig",
+          "_cpool",
+          "_cvol",
+          "_imeta",
+          "_iorig",
+          "_mimage",
+          "_mlog",
+          "_pmspare",
+          "_rimage",
+          "_rmeta",
+          "_tdata",
+          "_tmeta",
+          "_vdata",
+          "_vorigin",
+          "_wcorig");
+
+  /// The longest [#deviceName]: the kernel's 127 characters, less room for what LVM appends, such
+  /// as `_tdata_rimage_12-real`.
+  static final int LONGEST_DEVICE_NAME = 127 - 22;
+
+  /// The same for a snapshot or a thin clone, which has no parts. The most that is appended to its
+  /// name is `-crypt`.
+  static final int LONGEST_SNAPSHOT_DEVICE_NAME = 127 - 6;
+
+  /// Proxmox VE takes every thin volume named `vm-ID-…` for a disk of that guest, and may delete it
+  /// with the guest.
+  private static final List<String> AVOIDED_PREFIXES =
+      Stream.concat(Stream.of("(?:snap_)?(?:vm|base)-\\d+-"), RESERVED_BEGINNINGS.stream())
+          .toList();
+
+  /// Up to this length of a group's name, snapshot names keep to the limit of all volumes.
+  private static final int LONGEST_USUAL_GROUP = 68;
+
+  /// With this length, a snapshot name of only a hash and a time just fits.
+  private static final int LONGEST_GROUP = 89;
+
+  private LvmNameRules() {}
+
+  /// How Lumeo names snapshots in the group of that name.
+  public static SnapshotNames snapshotNames(String group) {
+    int length = deviceName(group, "").length() - 1;
+    int limit = length <= LONGEST_USUAL_GROUP ? LONGEST_DEVICE_NAME : LONGEST_SNAPSHOT_DEVICE_NAME;
+    var noRoom =
+        length <= LONGEST_GROUP
+            ? null
+            : "the group's name leaves no room for the names of snapshots, as it takes %d characters (dashes count twice) of at most %d"
+                .formatted(length, LONGEST_GROUP);
+    return new SnapshotNames(limit - length - 1, true, AVOIDED_PREFIXES, RESERVED_PARTS, noRoom);
+  }
+
+  /// The kernel's name of a volume's device. Dashes are doubled, as a single one separates its
+  /// parts.
+  public static String deviceName(String group, String volume) {
+    return group.replace("-", "--") + "-" + volume.replace("-", "--");
+  }
+}

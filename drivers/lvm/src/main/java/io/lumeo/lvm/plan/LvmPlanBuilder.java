@@ -1,0 +1,214 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.commands.FileSystemFreeze;
+import io.lumeo.common.text.Words;
+import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.execution.BackupName;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeRef;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.PlanBuilder;
+import io.lumeo.storage.plan.VolumeUpdate;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The planning primitives of LVM, in one volume group.
+public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
+  private final String system;
+  private final PlanContext context;
+  private final Change change;
+
+  public LvmPlanBuilder(String system, PlanContext context, Change change) {
+    super(context.id());
+    this.system = system;
+    this.context = context;
+    this.change = change;
+  }
+
+  @Override
+  protected VolumeRef volume(String uuid) throws StorageFailure {
+    return ref(context.volume(uuid));
+  }
+
+  @Override
+  protected Optional<VolumeRef> findByName(String storedName, @Nullable String owner) {
+    return context.group().volume(storedName).map(LvmPlanBuilder::ref);
+  }
+
+  private static VolumeRef ref(VolumeRow row) {
+    return new VolumeRef(
+        row.uuid(),
+        row.name(),
+        row.isThinSnapshot() || row.isClassicSnapshot(),
+        row.originUuid().isEmpty() ? null : row.originUuid(),
+        row.tags());
+  }
+
+  @Override
+  protected String displayName(String name) {
+    return context.in(name);
+  }
+
+  /// A volume that may get hidden parts must leave room for their suffixes.
+  @Override
+  protected void checkName(String name, @Nullable String renamed) throws StorageFailure {
+    var volume = renamed == null ? null : context.volume(renamed);
+    boolean mayHaveParts =
+        volume == null
+            ? (change instanceof Change.CreateVolume || change instanceof Change.CreateThinPool)
+            : !volume.isThin() && !volume.isClassicSnapshot();
+    Names.checkVolume(
+        context.groupName(),
+        name,
+        mayHaveParts
+            ? LvmNameRules.LONGEST_DEVICE_NAME
+            : LvmNameRules.LONGEST_SNAPSHOT_DEVICE_NAME);
+  }
+
+  @Override
+  protected void checkTag(String tag) throws Refused {
+    Names.checkTag(tag);
+  }
+
+  @Override
+  protected void checkRemovable(String uuid) throws StorageFailure {
+    var volume = context.volume(uuid);
+    Guards.visible(volume);
+    Guards.isNotAPool(volume);
+    Guards.madeByLumeo(volume);
+    Guards.settled(volume);
+    Guards.notInUse(volume);
+    Guards.hasNoClassicSnapshots(context, volume);
+    Guards.isNoExternalOrigin(volume);
+  }
+
+  /// Renaming and tagging are two commands. They are ordered so that a volume with a trash name
+  /// always has the tag with its former name.
+  @Override
+  protected void update(VolumeUpdate update) throws StorageFailure {
+    var volume = context.volume(update.uuid());
+    var name = update.storedName();
+    Guards.visible(volume);
+    if (update.renames() || update.leavesTrash()) {
+      Guards.settled(volume);
+    }
+    touching(volume).backUp();
+    if (update.entersTrash()) {
+      moveToTrash(volume, update);
+      return;
+    }
+    if (update.renames()) {
+      step(VolumePlans.renaming(context, volume, name));
+    }
+    if (!update.tags().equals(volume.tags())) {
+      step(VolumePlans.tagging(volume, name, update.addedTags(), update.removedTags()));
+    }
+    if (update.leavesTrash() && !volume.active()) {
+      step(VolumePlans.activation(volume, name));
+    }
+    if (change instanceof Change.Rename) {
+      note("whatever names %s, such as fstab, must be changed too", context.device(volume.name()));
+    }
+  }
+
+  private void moveToTrash(VolumeRow volume, VolumeUpdate update) {
+    var added = update.addedTags();
+    if (volume.readOnly()) {
+      added.add(OwnTags.TRASH_READ_ONLY);
+    }
+    step(VolumePlans.tagging(volume, volume.name(), added, update.removedTags()));
+    step(VolumePlans.renaming(context, volume, update.storedName()));
+    if (volume.isClassicSnapshot()) {
+      note("a classic snapshot goes on taking what its origin overwrites, and can overflow");
+    } else if (volume.active()) {
+      step(VolumePlans.deactivation(volume, update.storedName()));
+    }
+  }
+
+  @Override
+  protected LvmPlanBuilder remove(String uuid) throws StorageFailure {
+    var volume = context.volume(uuid);
+    if (volume.tags().contains(OwnTags.TRASH_READ_ONLY) && !volume.readOnly()) {
+      throw new Refused(
+          "%s was made writable in the trash and may hold new data".formatted(volume.fullName()),
+          RemedyAction.RESTORE_FROM_TRASH
+              .of(volume.fullName())
+              .withInstruction("take it out: {command}"));
+    }
+    Guards.poolAllowsDeletionOf(context, volume);
+    return removal(volume);
+  }
+
+  /// Removes a volume that has passed the guards.
+  public LvmPlanBuilder removal(VolumeRow volume) {
+    return touching(volume)
+        .backUp()
+        .step(VolumePlans.removing(volume))
+        .expect("%s is gone, and %s of it", volume.fullName(), Words.bytes(volume.sizeBytes()))
+        .note(
+            volume.isThin()
+                ? "nothing brings a thin volume back"
+                : "a backup of the group's metadata brings it back until its space is used again, if LVM does not discard what it removes (issue_discards in lvm.conf)");
+  }
+
+  LvmPlanBuilder touching(VolumeRow volume) {
+    return addVolume(volume.uuid());
+  }
+
+  LvmPlanBuilder step(Step step) {
+    step.requires().forEach(condition -> require("%s", condition.words()));
+    return addStep(step, step.shown());
+  }
+
+  /// Adds an `lvcreate` step that runs while the file systems of
+  /// [io.lumeo.lvm.inventory.LayeredMounts] are frozen.
+  LvmPlanBuilder frozenStep(Step creation) {
+    var mounts = context.inputs().layeredMounts();
+    var arguments = new ArrayList<>(creation.arguments());
+    // LVM would block while it writes its own backup to a frozen /etc/lvm.
+    boolean defersBackup = mounts.stream().anyMatch(Path.of("/etc/lvm")::startsWith);
+    if (defersBackup) {
+      arguments.add(arguments.indexOf("-s"), "-An");
+    }
+    mounts.forEach(
+        mount -> note("%s is frozen while the snapshot is taken", Words.printable(mount)));
+    step(creation.running(FileSystemFreeze.around(mounts, arguments)));
+    return defersBackup
+        ? step(
+            Step.harmless(
+                "renew LVM's backup of " + context.groupName(),
+                LvmCommand.of("vgcfgbackup", context.groupName())))
+        : this;
+  }
+
+  /// Adds steps that back up the group's metadata to Lumeo's backup folder, under a [BackupName].
+  LvmPlanBuilder backUp() {
+    var folder = context.rules().backupFolder().toString();
+    var file = folder + "/" + backupName().fileName();
+    return step(Step.harmless(
+            "make the folder for backups", List.of("mkdir", "-p", "-m", "700", folder)))
+        .step(Step.backUp(context.groupName(), file));
+  }
+
+  BackupName backupName() {
+    return new BackupName(
+        context.groupName(), context.group().group().sequence(), change.kind(), context.id());
+  }
+
+  /// An empty plan: the state is as wanted.
+  Draft<Step> alreadySo(String why) {
+    return new LvmPlanBuilder(system, context, change).note("%s", why).build();
+  }
+
+  public Draft<Step> build() {
+    return build(system, change, context.groupUuid(), context.group().group().sequence());
+  }
+}

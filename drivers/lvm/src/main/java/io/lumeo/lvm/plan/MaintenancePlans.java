@@ -1,0 +1,129 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.common.text.Words;
+import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.report.LvmWarning;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Draft;
+
+/// Plans for routine maintenance. Each step may be repeated, and none touches data.
+record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
+  Draft<Step> plan(Change.Maintain change) throws StorageFailure {
+    return switch (change.task()) {
+      case BACKUP -> backUp();
+      case METADATA -> updateMetadata();
+      case RESIZE -> resize();
+      case MONITOR -> monitor(context.volume(change.target()));
+      case AUTOACTIVATE -> autoactivate(context.volume(change.target()));
+    };
+  }
+
+  private Draft<Step> backUp() {
+    var group = context.groupName();
+    return builder
+        .step(step("renew LVM's backup of " + group, "vgcfgbackup", group))
+        .expect("LVM's backup of %s is at sequence %d", group, context.group().group().sequence())
+        .build();
+  }
+
+  private Draft<Step> updateMetadata() throws Refused {
+    var group = context.groupName();
+    for (var warning : LvmWarning.in(context.host().report().messages())) {
+      if (warning.kind() == LvmWarning.Kind.OUTDATED) {
+        throw new Refused(
+            "%s was taken out of its group while it was away, and writing metadata anew may wipe its label; copy off what is needed of it, and detach it"
+                .formatted(warning.subject()));
+      }
+    }
+    return builder
+        .backUp()
+        .step(
+            step(
+                "write the metadata of %s anew".formatted(group),
+                "vgck",
+                "--updatemetadata",
+                group))
+        .expect("all devices of %s have its newest metadata", group)
+        .build();
+  }
+
+  /// Only what has grown: `pvresize` would as well accept that a device has shrunk by mistake.
+  private Draft<Step> resize() {
+    var grown =
+        context.group().devices().stream()
+            .filter(device -> device.unusedBytes() >= context.extentBytes())
+            .toList();
+    if (grown.isEmpty()) {
+      return builder.alreadySo("%s uses all of its devices already".formatted(context.groupName()));
+    }
+    builder.backUp();
+    for (var device : grown) {
+      // Its exit status tells of every group of the host, so the size says whether it has worked.
+      var larger =
+          new Condition.DeviceLarger(context.groupUuid(), device.path(), device.sizeBytes());
+      builder
+          .step(
+              Step.of(
+                  "use all of " + device.path(), LvmCommand.of("pvresize", device.path()), larger))
+          .expect(
+              "%s: up to %s more on %s",
+              context.groupName(), Words.bytes(device.unusedBytes()), device.path());
+    }
+    return builder.build();
+  }
+
+  private Draft<Step> monitor(VolumeRow volume) throws Refused {
+    var name = volume.fullName();
+    if (!volume.active() || !(volume.isThinPool() || volume.isClassicSnapshot())) {
+      throw new Refused(
+          "%s is no active thin pool or classic snapshot, so there is nothing to watch"
+              .formatted(name));
+    }
+    Guards.snapshotIsValid(volume);
+    if (!context.host().settings().monitoring()) {
+      throw new Refused(
+          "LVM is told to watch nothing on this host; set activation/monitoring to 1 in lvm.conf first");
+    }
+    var watched = new Condition.Monitored(volume.uuid(), name);
+    builder.touching(volume);
+    if (watched.holds(context.host())) {
+      return builder.alreadySo(watched.words() + " already");
+    }
+    return builder
+        .step(
+            Step.of(
+                "let dmeventd watch " + name,
+                LvmCommand.of("lvchange", "--monitor", "y", name),
+                watched))
+        .expect("dmeventd watches %s", name)
+        .build();
+  }
+
+  private Draft<Step> autoactivate(VolumeRow volume) throws Refused {
+    var name = volume.fullName();
+    Guards.visible(volume);
+    Guards.settled(volume);
+    builder.touching(volume);
+    if (!volume.skipsActivation()) {
+      return builder.alreadySo("%s is not skipped".formatted(name));
+    }
+    if (!volume.originUuid().isEmpty()) {
+      builder.note(
+          "it began as a copy: unless its file system has a UUID of its own, it may be mounted in its origin's place at boot");
+    }
+    return builder
+        .backUp()
+        .step(
+            step("stop skipping " + name, "lvchange", "-kn", name)
+                .requiring(new Condition.Named(volume.uuid(), volume.name())))
+        .expect("%s is activated with its group from now on", name)
+        .build();
+  }
+
+  private static Step step(String title, String command, String... arguments) {
+    return Step.of(title, LvmCommand.of(command, arguments), new Condition.Repeated());
+  }
+}

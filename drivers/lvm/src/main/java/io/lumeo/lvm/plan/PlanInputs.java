@@ -1,0 +1,40 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.lvm.inventory.HostState.Content;
+import io.lumeo.lvm.report.LvmVersion;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Extra inputs of a plan besides LVM's state, looked up for one change.
+///
+/// @param devices the content of the devices that the change names, by path
+/// @param missingTools those of the programs it would run that the host does not have
+/// @param backups the text of the backups that the change names, by name
+/// @param version of the host's LVM; null where the change does not depend on it
+/// @param bootReference how the host finds the origin of a classic snapshot at boot, if that is by
+///   its UUID or label
+/// @param layeredMounts the mount points to freeze for a snapshot: see
+///   [io.lumeo.lvm.inventory.LayeredMounts]
+public record PlanInputs(
+    Map<String, Content> devices,
+    Set<String> missingTools,
+    Map<String, String> backups,
+    @Nullable LvmVersion version,
+    @Nullable String bootReference,
+    List<String> layeredMounts) {
+
+  public static final PlanInputs NONE = new PlanInputs(Map.of(), Set.of(), Map.of());
+
+  public PlanInputs {
+    devices = Map.copyOf(devices);
+    missingTools = Set.copyOf(missingTools);
+    backups = Map.copyOf(backups);
+  }
+
+  public PlanInputs(
+      Map<String, Content> devices, Set<String> missingTools, Map<String, String> backups) {
+    this(devices, missingTools, backups, null, null, List.of());
+  }
+}

@@ -1,0 +1,147 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.inventory.HostState;
+import io.lumeo.lvm.report.LvmReport;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.VolumeOption;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.TrashPlanner;
+import java.util.Optional;
+import java.util.Set;
+
+/// Turns a change into a plan, as a pure function of host state. The same state, change and plan id
+/// give the same steps, so a plan is validated before its first step by replanning.
+///
+/// Who plans what: [SnapshotPlans], [CopyPlans], [RollBackPlans], [VolumePlans], [EncryptionPlans],
+/// [GrowthPlans], [PoolPlans], [GroupPlans], [MaintenancePlans], [TrashPlanner].
+public record Planner(String system, DriverRules rules) {
+  public Draft<Step> plan(HostState host, PlanInputs inputs, Change change, PlanId id)
+      throws StorageFailure {
+    var context = context(host, inputs, change.subject(), id);
+    var builder = new LvmPlanBuilder(system, context, change);
+    var snapshots = new SnapshotPlans(context, builder);
+    var volumes = new VolumePlans(context, builder);
+    var copies = new CopyPlans(context, builder);
+    var encryption = new EncryptionPlans(context, builder);
+    var growth = new GrowthPlans(context, builder);
+    var pools = new PoolPlans(context, builder);
+    var groups = new GroupPlans(context, builder);
+    var trash = new TrashPlanner<>(builder);
+    if (!(change instanceof Change.CreateSnapshots)) { // unsupported, and may span groups
+      builder.checkNoIncompleteCopy(change);
+    }
+    VolumeOption.checkNone(change);
+    return switch (change) {
+      case Change.CreateSnapshot c -> snapshots.create(c);
+      case Change.CreateClone c when c.setsQuota() -> throw noQuotas();
+      case Change.CreateClone c -> snapshots.cloneOf(c);
+      case Change.ExtendSnapshotStore c -> snapshots.extendStore(c);
+      case Change.RollBack c -> new RollBackPlans(context, builder).rollBack(c);
+      case Change.CreateVolume c when c.setsQuota() -> throw noQuotas();
+      case Change.CreateVolume c when c.externalOrigin() != null ->
+          throw new Unsupported(
+              "LVM takes no file as an external origin; make the volume and copy the file into it");
+      case Change.CreateVolume c -> volumes.create(c);
+      case Change.BeginCopy c -> copies.begin(c);
+      case Change.SealCopy c -> copies.seal(c.volume(), false);
+      case Change.CompleteCopy c -> copies.seal(c.volume(), true);
+      case Change.Activate c -> volumes.activate(c);
+      case Change.Unlock c -> encryption.unlock(c);
+      case Change.Lock c -> encryption.lock(c);
+      case Change.Rename c -> builder.rename(c).build();
+      case Change.SetTags c -> builder.setTags(c).build();
+      case Change.ExtendVolume c -> growth.extend(c);
+      case Change.GrowFileSystem c -> growth.growFileSystem(c);
+      case Change.Trim c -> growth.trim(c);
+      case Change.CreateThinPool c -> pools.create(c);
+      case Change.ExtendPoolData c -> pools.extendData(c);
+      case Change.ExtendPoolMetadata c -> pools.extendMetadata(c);
+      case Change.RepairPoolMetadata c -> pools.repair(c);
+      case Change.SetDiscards c -> pools.setDiscards(c);
+      case Change.SetErrorIfNoSpace c -> pools.setErrorIfNoSpace(c);
+      case Change.SetSelfExtension c -> pools.setSelfExtension(c);
+      case Change.AddDevices c -> groups.addDevices(c);
+      case Change.RestoreGroupMetadata c -> groups.restoreMetadata(c);
+      case Change.Maintain c -> new MaintenancePlans(context, builder).plan(c);
+      case Change.Trash c -> trash.trash(c).build();
+      case Change.RestoreFromTrash c -> trash.restore(c).build();
+      case Change.Purge c -> trash.purge(c).build();
+      case Change.Delete c -> trash.delete(c).build();
+      case Change.CreateSnapshots _ ->
+          throw new Unsupported(
+              "LVM cannot take several snapshots at one instant; take them one by one");
+      case Change.SetQuota _ -> throw noQuotas();
+      case Change.ShrinkVolume _ ->
+          throw new Unsupported(
+              "Lumeo does not shrink LVM volumes, as that destroys a file system that was not shrunk first; use lvreduce --resizefs");
+      case Change.SetPoolOptions _ ->
+          throw new Unsupported(
+              "an LVM pool does not take these options; set its discards, what it does when full and its automatic extension one by one");
+      case Change.SendPoolMessage _ ->
+          throw new Unsupported(
+              "a message would change the pool without LVM knowing; use the commands for volumes and snapshots");
+    };
+  }
+
+  /// The context of the group that has or holds that uuid.
+  ///
+  /// @throws StorageFailure if there is none, or it may not be changed
+  public PlanContext context(HostState host, PlanInputs inputs, String uuid, PlanId id)
+      throws StorageFailure {
+    var group = group(host, uuid).orElseThrow(() -> PlanContext.noVolume(uuid));
+    Guards.groupNameIsUsable(group.group().name());
+    Guards.writable(host, group);
+    return new PlanContext(host, inputs, rules, id, group);
+  }
+
+  private static Unsupported noQuotas() {
+    return new Unsupported(
+        "LVM has no quotas: a volume may take as much as its size; choose the size accordingly");
+  }
+
+  /// The group that has that uuid, or holds what has it.
+  ///
+  /// @throws StorageFailure.Refused if several do: nobody can tell which is meant
+  public static Optional<LvmReport.Group> group(HostState host, String uuid) throws StorageFailure {
+    var groups =
+        host.report().groups().stream()
+            .filter(group ->
+                group.group().uuid().equals(uuid)
+                    || group.volumes().stream().anyMatch(volume -> volume.uuid().equals(uuid)))
+            .toList();
+    var usable = groups.stream().filter(group -> !group.group().exported()).toList();
+    Guards.isOnce(uuid, usable);
+    return (usable.isEmpty() ? groups : usable).stream().findFirst();
+  }
+
+  /// Whether a change depends on LVM's configuration: the autoextend threshold or the profile
+  /// folder.
+  public static boolean dependsOnSettings(Change change) {
+    return switch (change) {
+      case Change.CreateSnapshot _,
+          Change.CreateClone _,
+          Change.CreateVolume _,
+          Change.BeginCopy _,
+          Change.RollBack _,
+          Change.SetSelfExtension _ ->
+          true;
+      default -> false;
+    };
+  }
+
+  /// The volumes whose content must be probed to plan a change.
+  public static Set<String> contentWanted(Change change) {
+    return switch (change) {
+      case Change.ExtendVolume c -> Set.of(c.volume());
+      case Change.GrowFileSystem c -> Set.of(c.volume());
+      case Change.Trim c -> Set.of(c.volume());
+      case Change.Unlock c -> Set.of(c.volume());
+      case Change.Lock c -> Set.of(c.volume());
+      default -> Set.of();
+    };
+  }
+}

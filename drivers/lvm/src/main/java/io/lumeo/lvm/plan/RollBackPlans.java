@@ -1,0 +1,246 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change.RollBack;
+import io.lumeo.storage.plan.Draft;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/// Plans the rollback of a volume to a snapshot.
+///
+/// LVM's merge consumes the snapshot, and for thin volumes it works only once: afterwards LVM has
+/// forgotten the origin of all other snapshots. So a thin volume is replaced by a new snapshot of
+/// the snapshot, which takes over its name, tags and
+/// [identity][io.lumeo.lvm.inventory.VolumeIdentities]. A merge is used where it is possible and
+/// does more: it needs no free space, and can wait for a volume that is in use.
+public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
+  private static final String MERGING_NAME = "lumeo-merge-";
+  private static final String REPLACEMENT_NAME = "lumeo-rollback-";
+
+  Draft<Step> rollBack(RollBack change) throws StorageFailure {
+    var volume = context.volume(change.volume());
+    var snapshot = context.volume(change.snapshot());
+    Guards.visible(volume);
+    Guards.visible(snapshot);
+    Guards.settled(volume);
+    Guards.settled(snapshot);
+    OwnTags.checkNotInTrash(volume.tags());
+    Guards.isSnapshotOf(snapshot, volume);
+    if (volume.isThinSnapshot() && volume.readOnly()) {
+      throw new Refused(
+          "%s is a read-only snapshot, and its content must not change; make a clone of it instead"
+              .formatted(volume.fullName()));
+    }
+    checkNoLeftoverReplacement(volume);
+    Guards.storeIsIntact(snapshot);
+    Guards.poolAllowsDeletionOf(context, volume);
+    Guards.notInUse(snapshot);
+    if (!change.keepSnapshot()) {
+      builder.checkNotHeld(snapshot.uuid());
+    }
+    builder.touching(volume).backUp();
+    if (change.safetySnapshot() != null) {
+      safety(volume, snapshot, change.safetySnapshot());
+    }
+    if (snapshot.isThin()) {
+      checkNoDependents(volume);
+      recordOrigins(volume, change);
+    }
+    if (isMerged(volume, snapshot, change)) {
+      checkNoDependents(snapshot);
+      merge(volume, snapshot, change.keepSnapshot() ? keep(snapshot) : snapshot.name());
+    } else {
+      replace(volume, snapshot);
+      if (!change.keepSnapshot()) {
+        checkNoDependents(snapshot);
+        builder.step(VolumePlans.removing(snapshot));
+      }
+    }
+    return builder.expect("%s is what %s is now", volume.fullName(), snapshot.fullName()).build();
+  }
+
+  private static boolean isMerged(VolumeRow volume, VolumeRow snapshot, RollBack change) {
+    return snapshot.origin().equals(volume.name())
+        && (!snapshot.isThin() || !change.keepSnapshot() || volume.open().isYes());
+  }
+
+  /// The replacement of an interrupted rollback would take over the volume's identity.
+  private void checkNoLeftoverReplacement(VolumeRow volume) throws Refused {
+    for (var other : context.group().volumes()) {
+      if (!other.uuid().equals(volume.uuid())
+          && other.tags().contains(OwnTags.identity(volume.uuid()))) {
+        throw new Refused(
+            "%s is left from an interrupted rollback; undo that plan first, or remove the leftover with lvremove"
+                .formatted(other.fullName()));
+      }
+    }
+  }
+
+  private void checkNoDependents(VolumeRow removed) throws Refused {
+    Guards.hasNoClassicSnapshots(context, removed);
+    Guards.isNoExternalOrigin(removed);
+  }
+
+  /// Tags the snapshots that other programs took, before LVM forgets their origin.
+  private void recordOrigins(VolumeRow volume, RollBack change) {
+    var tag = new TreeSet<>(List.of(OwnTags.origin(volume.uuid())));
+    for (var other : context.group().volumes()) {
+      boolean stays = change.keepSnapshot() || !other.uuid().equals(change.snapshot());
+      if (stays && other.originUuid().equals(volume.uuid()) && !other.tags().containsAll(tag)) {
+        builder.step(VolumePlans.tagging(other, other.name(), tag, new TreeSet<>()));
+      }
+    }
+  }
+
+  private void safety(VolumeRow volume, VolumeRow snapshot, String name) throws StorageFailure {
+    var naming = builder.newSnapshot(volume.uuid(), name, List.of());
+    if (snapshot.isThin()) {
+      Guards.poolAdmitsSnapshotOf(context, volume);
+      builder.frozenStep(SnapshotPlans.thinSnapshot(context, volume.name(), naming, false, true));
+    } else {
+      // What the merge overwrites is what the merging snapshot holds, so as much room is enough.
+      long extents = context.extents(snapshot.sizeBytes());
+      context.checkRoom(extents, List.of());
+      SnapshotPlans.warnOfBoot(context, builder, volume);
+      builder.frozenStep(SnapshotPlans.classicSnapshot(context, volume, naming, extents, false));
+    }
+    builder.expect(
+        "%s keeps what %s holds now", context.in(naming.storedName()), volume.fullName());
+  }
+
+  /// Renames the snapshot for the merge, and puts a snapshot of it in its place.
+  private String keep(VolumeRow snapshot) throws StorageFailure {
+    if (!snapshot.isThin()) {
+      throw new Refused(
+          "a classic snapshot such as %s is used up by the merge and LVM cannot copy it first; roll back without keeping it, or copy it yourself"
+              .formatted(snapshot.fullName()));
+    }
+    var merging = MERGING_NAME + context.id().brief();
+    builder.reserveName(merging);
+    Guards.poolAdmitsSnapshotOf(context, snapshot);
+    builder
+        .step(
+            Step.on(
+                    snapshot,
+                    "rename %s to %s, which will be merged".formatted(snapshot.fullName(), merging),
+                    LvmCommand.of("lvrename", context.groupName(), snapshot.name(), merging),
+                    new Condition.Named(snapshot.uuid(), merging))
+                .undoneBy(LvmCommand.of("lvrename", context.groupName(), merging, snapshot.name())))
+        .step(replacement(snapshot, merging, snapshot.name(), snapshot.active()))
+        .expect("%s is kept, as a snapshot of itself", snapshot.fullName());
+    return merging;
+  }
+
+  private void merge(VolumeRow volume, VolumeRow snapshot, String merging) {
+    builder.step(
+        Step.of(
+                "merge %s into %s".formatted(context.in(merging), volume.fullName()),
+                LvmCommand.of("lvconvert", "--merge", "-i", "1", context.in(merging)),
+                new Condition.Merging(context.groupUuid(), merging))
+            .requiring(
+                new Condition.Named(snapshot.uuid(), merging),
+                new Condition.NotInUse(snapshot.uuid(), context.in(merging)),
+                new Condition.Restorable(snapshot.uuid(), context.in(merging)))
+            .within(Step.LONG));
+    if (volume.open().isYes()) {
+      builder.note(
+          "%s is in use, so nothing changes in it yet: %s",
+          volume.fullName(), completion(volume.fullName()));
+    }
+    builder.note("a merge cannot be stopped or taken back; other snapshots of the volume stay");
+  }
+
+  /// The removal of the old volume is the commit point. Until then the replacement is inactive, so
+  /// that undoing the plan loses no write.
+  private void replace(VolumeRow volume, VolumeRow snapshot) throws StorageFailure {
+    var name = volume.fullName();
+    var temporary = REPLACEMENT_NAME + context.id().brief();
+    Guards.notInUse(volume);
+    Guards.poolAdmitsSnapshotOf(context, snapshot);
+    builder.reserveName(temporary);
+    var named = new Condition.Named(volume.uuid(), volume.name());
+    var replaced = new Condition.Named(volume.uuid(), temporary);
+    builder
+        .step(
+            replacement(volume, snapshot.name(), temporary, false)
+                .requiring(new Condition.Named(snapshot.uuid(), snapshot.name())))
+        .step(
+            Step.of(
+                    "discard the current content of %s".formatted(name),
+                    LvmCommand.of("lvremove", "-y", name),
+                    new Condition.Removed(volume.lvmUuid(), name))
+                .requiring(
+                    named,
+                    context.made(temporary, Condition.Kind.THIN),
+                    new Condition.NotInUse(volume.uuid(), name),
+                    new Condition.Restorable(snapshot.uuid(), snapshot.fullName()))
+                .within(Step.LONG))
+        .step(
+            Step.of(
+                    "rename %s to %s".formatted(context.in(temporary), volume.name()),
+                    LvmCommand.of("lvrename", context.groupName(), temporary, volume.name()),
+                    named)
+                .requiring(replaced))
+        .note(
+            "%s gets a new LV UUID, and LVM's defaults for read-ahead, device number and autoactivation",
+            name);
+    if (!volume.skipsActivation()) {
+      builder.step(
+          Step.on(
+              volume,
+              "stop skipping " + name,
+              LvmCommand.of("lvchange", "-kn", name),
+              new Condition.Repeated()));
+    }
+    if (volume.active()) {
+      builder.step(VolumePlans.activation(volume, volume.name()));
+    }
+  }
+
+  /// The step that creates a snapshot of `source` with the tags and permission of `predecessor`.
+  private Step replacement(VolumeRow predecessor, String source, String name, boolean active) {
+    var arguments = new ArrayList<>(List.of("-s"));
+    arguments.addAll(SnapshotPlans.skippedAtBoot(active));
+    if (predecessor.readOnly()) {
+      arguments.add("-pr");
+    }
+    arguments.addAll(List.of("-n", name));
+    arguments.addAll(
+        VolumePlans.tagOptions(inheritedTags(predecessor), List.of(), context.in(source)));
+    return VolumePlans.creation(
+        context,
+        "take the thin snapshot %s".formatted(context.in(name)),
+        name,
+        Condition.Kind.THIN,
+        arguments);
+  }
+
+  private SortedSet<String> inheritedTags(VolumeRow predecessor) {
+    var tags = new TreeSet<>(predecessor.tags());
+    tags.removeIf(tag -> OwnTags.runIn(List.of(tag)).isPresent());
+    tags.add(OwnTags.run(context.id()));
+    tags.add(OwnTags.identity(predecessor.uuid()));
+    if (!predecessor.originUuid().isEmpty()) {
+      tags.add(OwnTags.origin(predecessor.originUuid()));
+    }
+    predecessor.sequence().map(OwnTags::sequence).ifPresent(tags::add);
+    var createdAt = predecessor.createdAt();
+    if (createdAt != null) {
+      tags.add(OwnTags.created(createdAt));
+    }
+    return tags;
+  }
+
+  /// How to complete a deferred merge.
+  public static String completion(String volume) {
+    return "the merge into %s waits until %s is not in use: unmount it, then run: %s"
+        .formatted(volume, volume, RemedyAction.ACTIVATE_VOLUME.of(volume).command());
+  }
+}

@@ -1,0 +1,212 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change.CreateClone;
+import io.lumeo.storage.plan.Change.CreateSnapshot;
+import io.lumeo.storage.plan.Change.ExtendSnapshotStore;
+import io.lumeo.storage.plan.Change.StoreSize;
+import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.PlanBuilder.Naming;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/// Plans for snapshots and clones.
+///
+/// They freeze only [io.lumeo.lvm.inventory.LayeredMounts]. LVM freezes a file system directly on
+/// the origin, where an earlier manual freeze makes the snapshot fail half-built.
+record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
+  /// More classic snapshots than that make each write of their origin a slow one.
+  private static final int MANY_CLASSIC_SNAPSHOTS = 2;
+
+  Draft<Step> create(CreateSnapshot change) throws StorageFailure {
+    var origin = originOf(change.volume());
+    var naming = builder.newSnapshot(origin.uuid(), change.name(), change.tags());
+    if (change.store() != null) {
+      return classic(change, naming, origin, change.store());
+    }
+    if (!origin.isThin()) {
+      throw new Refused(
+          "%s is not thin, so its snapshot needs a store; give its size"
+              .formatted(origin.fullName()));
+    }
+    return thin(origin, naming, change.active(), change.readOnly(), "snapshot").build();
+  }
+
+  private VolumeRow originOf(String uuid) throws StorageFailure {
+    var origin = context.volume(uuid);
+    Guards.visible(origin);
+    Guards.isNotAPool(origin);
+    Guards.originOfClassic(origin);
+    Guards.isNotCachedThin(context, origin);
+    Guards.settled(origin);
+    return origin;
+  }
+
+  private LvmPlanBuilder thin(
+      VolumeRow source, Naming naming, boolean active, boolean readOnly, String kind)
+      throws StorageFailure {
+    Guards.poolAdmitsSnapshotOf(context, source);
+    return builder
+        .backUp()
+        .frozenStep(thinSnapshot(context, source.name(), naming, active, readOnly))
+        .expect("a thin %s %s of %s", kind, context.in(naming.storedName()), source.fullName())
+        .expect("no data space is taken until one of the two is written to")
+        .note(
+            active
+                ? "active at once, but not after a reboot"
+                : "left inactive: activate it to read it");
+  }
+
+  /// The step that makes a thin snapshot of the volume that is called `sourceName` by then.
+  static Step thinSnapshot(
+      PlanContext context, String sourceName, Naming naming, boolean active, boolean readOnly) {
+    var name = naming.storedName();
+    var arguments = new ArrayList<>(List.of("-s"));
+    arguments.addAll(skippedAtBoot(active));
+    if (readOnly) {
+      arguments.add("-pr");
+    }
+    arguments.addAll(List.of("-n", name));
+    arguments.addAll(tagsOf(context, naming.tags()));
+    arguments.add(context.in(sourceName));
+    var title = "take the thin snapshot %s".formatted(context.in(name));
+    return VolumePlans.creation(context, title, name, Condition.Kind.THIN, arguments);
+  }
+
+  /// The `lvcreate` options for a volume that shares another's file system UUID and label: if
+  /// activated at boot, it could be mounted instead.
+  ///
+  /// @param active whether it is activated this once
+  static List<String> skippedAtBoot(boolean active) {
+    return active ? List.of("-ky", "-K") : List.of("-ky");
+  }
+
+  private Draft<Step> classic(
+      CreateSnapshot change, Naming naming, VolumeRow origin, StoreSize size)
+      throws StorageFailure {
+    Guards.thinTakesNoStore(origin);
+    Guards.cacheTakesSnapshots(context, origin);
+    var store = CowStore.of(origin.sizeBytes(), context.extentBytes());
+    long extents = store.extents(size);
+    context.checkRoom(extents, List.of());
+    var snapshots = context.classicSnapshotsOf(origin);
+    if (snapshots.size() >= MANY_CLASSIC_SNAPSHOTS) {
+      builder.note(
+          "%s has %d classic snapshots already; every first write is copied once for each",
+          origin.fullName(), snapshots.size());
+    }
+    if (!change.active()) {
+      builder.note("a classic snapshot is active whenever its origin is");
+    }
+    warnOfBoot(context, builder, origin);
+    if (extents == store.largestExtents()) {
+      builder.note("the store holds all of the origin, so it cannot overflow");
+    }
+    return builder
+        .require("%s is free for the store of %s", context.groupName(), context.size(extents))
+        .backUp()
+        .frozenStep(classicSnapshot(context, origin, naming, extents, change.readOnly()))
+        .expect("a classic snapshot %s of %s", context.in(naming.storedName()), origin.fullName())
+        .expect(
+            "%s: %d extents (%s) taken for its store",
+            context.groupName(), extents, context.size(extents))
+        .note(
+            "while it exists, %s can be extended only when inactive; if its store fills, the snapshot is lost",
+            origin.fullName())
+        .build();
+  }
+
+  /// Warns if the host could take a classic snapshot for its origin: see
+  /// [io.lumeo.lvm.health.BootReferences].
+  static void warnOfBoot(PlanContext context, LvmPlanBuilder builder, VolumeRow origin) {
+    var reference = context.inputs().bootReference();
+    if (reference != null) {
+      builder.note(
+          "%s will match the snapshot too, which may be used in place of %s at boot; write %s there",
+          reference, origin.fullName(), context.device(origin.name()));
+    }
+  }
+
+  /// The step that makes a classic snapshot.
+  static Step classicSnapshot(
+      PlanContext context, VolumeRow origin, Naming naming, long extents, boolean readOnly) {
+    var name = naming.storedName();
+    var arguments = new ArrayList<>(List.of("-s", "-l", Long.toString(extents)));
+    if (readOnly) {
+      arguments.add("-pr");
+    }
+    arguments.addAll(List.of("-n", name));
+    arguments.addAll(tagsOf(context, naming.tags()));
+    arguments.addAll(List.of("--addtag", OwnTags.sequence(context.group().group().sequence())));
+    arguments.add(origin.fullName());
+    var title = "take the classic snapshot %s".formatted(context.in(name));
+    return VolumePlans.creation(context, title, name, Condition.Kind.CLASSIC_SNAPSHOT, arguments);
+  }
+
+  /// The options that add these tags. A snapshot of an encrypted volume inherits its key tag.
+  static List<String> tagsOf(PlanContext context, Collection<String> tags) {
+    var all = new TreeSet<>(tags);
+    var origin = OwnTags.originIn(tags).orElse("");
+    context.group().volumes().stream()
+        .filter(volume -> volume.uuid().equals(origin))
+        .flatMap(volume -> OwnTags.keyFileIn(volume.tags()).stream())
+        .map(OwnTags::keyFile)
+        .forEach(all::add);
+    return all.stream().flatMap(tag -> Stream.of("--addtag", tag)).toList();
+  }
+
+  Draft<Step> cloneOf(CreateClone change) throws StorageFailure {
+    var source = originOf(change.source());
+    var naming = builder.newClone(change);
+    if (!source.isThin()) {
+      throw new Unsupported(
+          "%s is not thin, so a clone would be a full copy, which Lumeo does not plan; copy it to a new volume"
+              .formatted(source.fullName()));
+    }
+    return thin(source, naming, change.active(), false, "clone")
+        .note(
+            "a file system on it has the UUID of its source; to have it at boot, give it a new UUID, then: %s",
+            RemedyAction.MAINTAIN_LVM.of("autoactivate", context.in(change.name())).command())
+        .build();
+  }
+
+  Draft<Step> extendStore(ExtendSnapshotStore change) throws StorageFailure {
+    var snapshot = context.volume(change.snapshot());
+    Guards.visible(snapshot);
+    if (!snapshot.isClassicSnapshot()) {
+      throw new Refused(
+          "%s is not a classic snapshot and has no store".formatted(snapshot.fullName()));
+    }
+    Guards.snapshotIsValid(snapshot);
+    Guards.settled(snapshot);
+    Guards.isGrowth(
+        context, "the store of " + snapshot.fullName(), snapshot.sizeBytes(), change.sizeBytes());
+    var store = CowStore.of(snapshot, context.extentBytes());
+    long now = context.extents(snapshot.sizeBytes());
+    long extents = Math.min(context.extents(change.sizeBytes()), store.largestExtents());
+    builder.touching(snapshot);
+    if (extents <= now) {
+      return builder.alreadySo(
+          "the store of %s is as large as that, or as it can be".formatted(snapshot.fullName()));
+    }
+    context.checkRoom(extents - now, List.of());
+    var title =
+        "extend the store of %s to %s".formatted(snapshot.fullName(), context.size(extents));
+    return builder
+        .backUp()
+        .step(GrowthPlans.extension(context, title, snapshot, extents))
+        .expect(
+            "%s: %d extents (%s) taken",
+            context.groupName(), extents - now, context.size(extents - now))
+        .note("a store is never made smaller again")
+        .build();
+  }
+}

@@ -1,0 +1,249 @@
+package io.lumeo.lvm.plan;
+
+import io.lumeo.lvm.LvmCommand;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change.Activate;
+import io.lumeo.storage.plan.Change.CreateVolume;
+import io.lumeo.storage.plan.Draft;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/// Plans that create and activate volumes, and the steps that other plans share.
+record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
+  Draft<Step> create(CreateVolume change) throws StorageFailure {
+    var tags = builder.newVolume(change.name(), change.tags()).tags();
+    if (change.sizeBytes() <= 0) {
+      throw new Refused("a volume is larger than nothing");
+    }
+    if (change.keyFile() != null) {
+      EncryptionPlans.check(context, change.sizeBytes(), change.keyFile());
+      tags.add(OwnTags.keyFile(change.keyFile()));
+    }
+    long extents = context.extents(change.sizeBytes());
+    if (extents * context.extentBytes() != change.sizeBytes()) {
+      builder.note("rounded up to whole extents: %s", context.size(extents));
+    }
+    builder.backUp();
+    return change.pool().equals(context.groupUuid())
+        ? thick(change, extents, tags)
+        : thin(change, extents, tags);
+  }
+
+  private Draft<Step> thick(CreateVolume change, long extents, Set<String> tags)
+      throws StorageFailure {
+    context.checkRoom(extents, List.of());
+    // -y: old signatures in the space it happens to get are nobody's and are wiped.
+    var arguments =
+        new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", change.name()));
+    arguments.addAll(SnapshotPlans.tagsOf(context, tags));
+    arguments.add(context.groupName());
+    return made(change, Condition.Kind.THICK, arguments)
+        .expect("a volume %s of %s", context.in(change.name()), context.size(extents))
+        .expect("%s: %d extents taken", context.groupName(), extents)
+        .build();
+  }
+
+  private Draft<Step> thin(CreateVolume change, long extents, Set<String> tags)
+      throws StorageFailure {
+    var pool = context.volume(change.pool());
+    Guards.isAPool(pool);
+    Guards.poolAdmits(context, pool);
+    var arguments =
+        new ArrayList<>(
+            List.of("-T", "-V", extents * context.extentBytes() + "b", "-n", change.name()));
+    arguments.addAll(SnapshotPlans.tagsOf(context, tags));
+    arguments.add(pool.fullName());
+    return made(change, Condition.Kind.THIN, arguments)
+        .expect(
+            "a thin volume %s of %s in %s",
+            context.in(change.name()), context.size(extents), pool.fullName())
+        .note("it takes space when it is written to; the pool must be watched")
+        .build();
+  }
+
+  private LvmPlanBuilder made(CreateVolume change, Condition.Kind kind, List<String> arguments) {
+    builder.step(creation(context, change.name(), kind, arguments));
+    if (change.keyFile() != null) {
+      new EncryptionPlans(context, builder).encrypt(change.name(), kind, change.keyFile());
+    }
+    return builder;
+  }
+
+  /// The `lvcreate` step of any new volume, snapshot or pool.
+  static Step creation(
+      PlanContext context, String title, String name, Condition.Kind kind, List<String> arguments) {
+    return Step.of(title, LvmCommand.of("lvcreate", arguments), context.made(name, kind))
+        .requiring(new Condition.NameFree(context.groupUuid(), name))
+        .undoneBy(LvmCommand.of("lvremove", "-y", context.in(name)));
+  }
+
+  static Step creation(
+      PlanContext context, String name, Condition.Kind kind, List<String> arguments) {
+    return creation(
+        context, "make the volume %s".formatted(context.in(name)), name, kind, arguments);
+  }
+
+  Draft<Step> activate(Activate change) throws StorageFailure {
+    var volume = context.volume(change.volume());
+    Guards.visible(volume);
+    builder.touching(volume);
+    if (change.active() && Guards.hasMerge(volume)) {
+      return completeMerge(volume);
+    }
+    if (volume.active() == change.active()) {
+      return builder.alreadySo(
+          "%s is %s already".formatted(volume.fullName(), change.active() ? "active" : "inactive"));
+    }
+    if (Guards.hasMerge(volume)) {
+      builder.backUp(); // deactivation can complete the merge
+    }
+    return change.active()
+        ? builder.step(activation(volume, volume.name())).build()
+        : deactivate(volume);
+  }
+
+  private Draft<Step> completeMerge(VolumeRow volume) throws StorageFailure {
+    Guards.notInUse(volume);
+    var snapshot =
+        context.group().volumes().stream()
+            .filter(other -> other.hidden() && other.origin().equals(volume.name()))
+            .findFirst()
+            .orElseThrow(() ->
+                new Refused(
+                    "a merge into %s is going on; wait until it has ended"
+                        .formatted(volume.fullName())));
+    Guards.poolAllowsDeletionOf(context, volume);
+    if (!snapshot.mergeFailed()) {
+      Guards.snapshotIsValid(snapshot);
+    }
+    builder.backUp().expect("%s is what %s was", volume.fullName(), snapshot.fullName());
+    if (volume.active()) {
+      builder.step(snapshot.isThin() ? thinMerge(volume, snapshot) : beginMerge(volume));
+    } else {
+      // Activation starts the merge, which deactivation does not undo.
+      builder.step(activation(volume, volume.name()).undoneBy(List.of()));
+    }
+    return snapshot.isThin() ? builder.build() : builder.step(awaitMerge(volume, snapshot)).build();
+  }
+
+  private static Step thinMerge(VolumeRow volume, VolumeRow snapshot) {
+    return Step.of(
+            "complete the merge into %s".formatted(volume.fullName()),
+            refresh(volume),
+            new Condition.Gone(snapshot.uuid(), snapshot.fullName()))
+        .requiring(new Condition.NotInUse(volume.uuid(), volume.fullName()))
+        .within(Step.LONG);
+  }
+
+  private static List<String> refresh(VolumeRow volume) {
+    return LvmCommand.of("lvchange", "--refresh", volume.fullName());
+  }
+
+  /// What a classic snapshot holds is copied back, which goes on when this command has ended.
+  private static Step beginMerge(VolumeRow volume) {
+    return Step.of(
+            "begin the merge into %s".formatted(volume.fullName()),
+            refresh(volume),
+            new Condition.Repeated())
+        .requiring(new Condition.NotInUse(volume.uuid(), volume.fullName()))
+        .within(Step.LONG);
+  }
+
+  /// Runs lvmpolld's merge polling in the foreground. Concurrent pollers are harmless: the first to
+  /// see the merge end removes the snapshot.
+  private static Step awaitMerge(VolumeRow volume, VolumeRow snapshot) {
+    return Step.of(
+            "wait until %s is merged".formatted(snapshot.fullName()),
+            LvmCommand.of("lvpoll", "--polloperation", "merge", "-i", "1", volume.fullName()),
+            new Condition.Gone(snapshot.uuid(), snapshot.fullName()))
+        .within(Step.LONG);
+  }
+
+  /// Without `-K` LVM says it succeeded and leaves what is to be skipped inactive.
+  static Step activation(VolumeRow volume, String name) {
+    var full = volume.group() + "/" + name;
+    return Step.of(
+            "activate %s".formatted(full),
+            LvmCommand.of("lvchange", "-ay", "-K", full),
+            new Condition.Active(volume.uuid(), full, true))
+        .requiring(new Condition.Named(volume.uuid(), name))
+        .undoneBy(LvmCommand.of("lvchange", "-an", full));
+  }
+
+  static Step deactivation(VolumeRow volume, String name) {
+    var full = volume.group() + "/" + name;
+    return Step.of(
+            "deactivate %s".formatted(full),
+            LvmCommand.of("lvchange", "-an", full),
+            new Condition.Active(volume.uuid(), full, false))
+        .requiring(
+            new Condition.Named(volume.uuid(), name), new Condition.NotInUse(volume.uuid(), full))
+        .undoneBy(LvmCommand.of("lvchange", "-ay", "-K", full));
+  }
+
+  private Draft<Step> deactivate(VolumeRow volume) throws StorageFailure {
+    if (volume.isClassicSnapshot()) {
+      throw new Refused(
+          "%s is a classic snapshot, and deactivating it would take its origin down too"
+              .formatted(volume.fullName()));
+    }
+    Guards.isNotAPool(volume);
+    Guards.notInUse(volume);
+    for (var snapshot : context.classicSnapshotsOf(volume)) {
+      Guards.notInUse(snapshot);
+      builder.note("its snapshot %s becomes inactive with it", snapshot.fullName());
+    }
+    return builder.step(deactivation(volume, volume.name())).build();
+  }
+
+  static Step renaming(PlanContext context, VolumeRow volume, String newName) {
+    return Step.of(
+            "rename %s to %s".formatted(volume.fullName(), newName),
+            LvmCommand.of("lvrename", context.groupName(), volume.name(), newName),
+            new Condition.Named(volume.uuid(), newName))
+        .requiring(
+            new Condition.Named(volume.uuid(), volume.name()),
+            new Condition.NameFree(context.groupUuid(), newName))
+        .undoneBy(LvmCommand.of("lvrename", context.groupName(), newName, volume.name()));
+  }
+
+  /// Changes tags of the volume that is called `name` by then.
+  static Step tagging(
+      VolumeRow volume, String name, SortedSet<String> add, SortedSet<String> remove) {
+    var full = volume.group() + "/" + name;
+    return Step.of(
+            "change the tags of %s".formatted(full),
+            LvmCommand.of("lvchange", tagOptions(add, remove, full)),
+            new Condition.Tagged(volume.uuid(), full, add, remove))
+        .requiring(new Condition.Named(volume.uuid(), name))
+        .undoneBy(LvmCommand.of("lvchange", tagOptions(remove, add, full)));
+  }
+
+  static List<String> tagOptions(
+      Collection<String> add, Collection<String> remove, String fullName) {
+    var arguments = new ArrayList<String>();
+    remove.forEach(tag -> arguments.addAll(List.of("--deltag", tag)));
+    add.forEach(tag -> arguments.addAll(List.of("--addtag", tag)));
+    arguments.add(fullName);
+    return arguments;
+  }
+
+  static Step removing(VolumeRow volume) {
+    return Step.of(
+            "remove %s for good".formatted(volume.fullName()),
+            LvmCommand.of("lvremove", "-y", volume.fullName()),
+            new Condition.Gone(volume.uuid(), volume.fullName()))
+        .requiring(
+            new Condition.Named(volume.uuid(), volume.name()),
+            new Condition.TaggedOnly(
+                volume.uuid(), volume.fullName(), new TreeSet<>(volume.tags())),
+            new Condition.NotInUse(volume.uuid(), volume.fullName()));
+  }
+}

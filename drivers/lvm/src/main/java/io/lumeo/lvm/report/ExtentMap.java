@@ -1,0 +1,44 @@
+package io.lumeo.lvm.report;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/// Describes where a volume's extents lie, in one form for LVM's report and for a metadata backup.
+/// Segments on other volumes give only their type, as those volumes are in the group too.
+public final class ExtentMap {
+  private ExtentMap() {}
+
+  /// Where a volume of a group lies now.
+  public static Set<String> of(VolumeRow volume, List<DeviceRow> devices) {
+    var uuids = new HashMap<String, String>();
+    devices.forEach(device -> uuids.put(device.path(), device.uuid()));
+    var places = new TreeSet<String>();
+    for (var segment : volume.segments()) {
+      var areas =
+          segment.areas().stream()
+              .filter(area -> uuids.containsKey(area.device()))
+              .map(area -> area(uuids.getOrDefault(area.device(), ""), "" + area.extent()))
+              .toList();
+      places.add(
+          segment(
+              Long.toString(segment.startExtent()),
+              Long.toString(segment.sizeExtents()),
+              segment.type(),
+              areas));
+    }
+    return places;
+  }
+
+  static String area(String deviceUuid, String extent) {
+    return deviceUuid + ":" + extent;
+  }
+
+  /// @param type as LVM calls it; `linear` is what it writes as one stripe, and behind a `+` come
+  ///   features
+  static String segment(String start, String count, String type, List<String> areas) {
+    var kind = type.replaceFirst("\\+.*", "").replace("linear", "striped");
+    return "%s+%s %s %s".formatted(start, count, kind, String.join(" ", areas));
+  }
+}

@@ -1,0 +1,90 @@
+package io.lumeo.lvm.report;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// A warning that LVM prints beside its report and that no field shows. For a duplicate physical
+/// volume, say, the report has only the device that LVM chose.
+///
+/// @param subject what it is about, as its kind says
+/// @param detail what else its kind tells, or empty
+public record LvmWarning(Kind kind, String subject, String detail) {
+  /// Kinds of warning, matched by LVM's wording. The pattern's groups are subject and detail.
+  public enum Kind {
+    /// A device that is not used, and the uuid of the physical volume that it claims to be.
+    DUPLICATE("Not using device (\\S+) for PV ([\\w!#-]+)"),
+    /// A volume, and the devices that it runs on in place of those that LVM finds.
+    MISMATCH("Device mismatch detected for (\\S+) which is accessing (.+) instead of"),
+    /// A device whose copy of its group's metadata cannot be read.
+    DAMAGED(
+        "(?:mda header|bad metadata \\w+|repair VG metadata|Checksum error|[Mm]etadata(?: location)?) on (/\\S+) (?:at|in|with) ",
+        "(?:[Ss]canning|reading) (/\\S+) mda\\d failed",
+        "(?:metadata summary|invalid metadata text) from (/\\S+) "),
+    /// A device whose copy of its group's metadata, or whose header, is old.
+    STALE(
+        "ignoring metadata seqno \\d+ on (\\S+) for",
+        "PV (\\S+) in VG \\S+ is (?:using an old PV header|missing the used flag)",
+        "has unused reappeared PV (\\S+) "),
+    /// A device that is back, and still marked as missing.
+    RETURNED("VG \\S+ was missing PV (/\\S+) "),
+    /// A device that is back, and was taken out of its group meanwhile.
+    OUTDATED("outdated PV (\\S+) seqno"),
+    /// A device that belongs to a group of which no metadata are found.
+    ORPHANED("PV (\\S+) is marked in use but no VG"),
+    /// A device that is smaller than it was when it became a physical volume.
+    SHRUNK("Device (\\S+) has size of \\d+ sectors which is smaller"),
+    /// A name that several groups have.
+    NAME_TWICE("VG name (\\S+) is used by VGs"),
+    /// A device of the devices file that is not there, by the name it had last.
+    NOT_FOUND("Devices file .*last seen on (\\S+) not found"),
+    /// The whole of a message that is not known here.
+    OTHER("(.+)");
+
+    @SuppressWarnings("ImmutableEnumChecker") // Stream.toList cannot be changed
+    private final List<Pattern> wordings;
+
+    Kind(String... wordings) {
+      this.wordings = Stream.of(wordings).map(Pattern::compile).toList();
+    }
+  }
+
+  /// Lines that go with one of the above, or say what the report's fields do.
+  private static final Pattern SAID_ELSEWHERE =
+      Pattern.compile(
+          String.join(
+              "|",
+              "prefers device",
+              "Fix duplicate VG names",
+              "Inconsistent metadata found",
+              "See vgck",
+              "might need repairing",
+              "was previously updated while PV",
+              "is missing PV",
+              "Couldn't find device with uuid",
+              "Couldn't find all devices for LV",
+              "have changed sizes"));
+
+  /// What these messages warn of, each thing once, in their order.
+  public static List<LvmWarning> in(List<String> messages) {
+    return messages.stream()
+        .filter(SAID_ELSEWHERE.asPredicate().negate())
+        .flatMap(message -> of(message).stream())
+        .distinct()
+        .toList();
+  }
+
+  private static Optional<LvmWarning> of(String message) {
+    for (var kind : Kind.values()) {
+      for (var wording : kind.wordings) {
+        var found = wording.matcher(message);
+        if (found.find()) {
+          return Optional.of(
+              new LvmWarning(kind, found.group(1), found.groupCount() > 1 ? found.group(2) : ""));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+}

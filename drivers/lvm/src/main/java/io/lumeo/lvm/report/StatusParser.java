@@ -1,0 +1,106 @@
+package io.lumeo.lvm.report;
+
+import io.lumeo.common.text.Units;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/// Reads the lines of `dmsetup status`, by token and not by column: the kernel's documents and the
+/// kernel disagree about the order of the last ones.
+///
+/// ```
+/// vg-pool-tpool: 0 819200 thin-pool 2 112/1024 0/6400 - rw discard_passdown queue_if_no_space - 256
+/// ```
+public final class StatusParser {
+  private static final Pattern SPACES = Pattern.compile("\\s+");
+
+  private StatusParser() {}
+
+  /// Every device by its name; of one with several targets, the first that says more than `Other`.
+  public static Map<String, TargetStatus> parse(String output) {
+    var found = new LinkedHashMap<String, TargetStatus>();
+    for (var line : output.lines().toList()) {
+      int colon = line.indexOf(": ");
+      if (colon > 0) {
+        line(line.substring(colon + 2))
+            .ifPresent(
+                status -> found.merge(line.substring(0, colon), status, StatusParser::moreTelling));
+      }
+    }
+    return found;
+  }
+
+  private static TargetStatus moreTelling(TargetStatus first, TargetStatus next) {
+    return first instanceof TargetStatus.Other ? next : first;
+  }
+
+  /// `<start> <length> <target> <status…>`, in sectors.
+  public static Optional<TargetStatus> line(String line) {
+    var tokens = List.of(SPACES.split(line.strip()));
+    if (tokens.size() < 3) {
+      return Optional.empty();
+    }
+    var target = tokens.get(2);
+    var rest = tokens.subList(3, tokens.size());
+    try {
+      return Optional.of(status(target, rest));
+    } catch (NumberFormatException | IndexOutOfBoundsException unknownForm) {
+      return Optional.of(new TargetStatus.Other(target, String.join(" ", rest)));
+    }
+  }
+
+  private static TargetStatus status(String target, List<String> tokens) {
+    var first = tokens.isEmpty() ? "" : tokens.getFirst();
+    boolean failed = first.equals("Fail") || first.equals("Error");
+    return switch (target) {
+      case "thin-pool" -> failed ? new TargetStatus.Failed(first) : pool(tokens);
+      case "thin" -> failed ? new TargetStatus.Failed(first) : thin(first);
+      case "snapshot", "snapshot-merge" -> snapshot(tokens);
+      case "error" -> new TargetStatus.Failed("error");
+      default -> new TargetStatus.Other(target, String.join(" ", tokens));
+    };
+  }
+
+  private static TargetStatus pool(List<String> tokens) {
+    var metadata = Fraction.parse(tokens.get(1));
+    var data = Fraction.parse(tokens.get(2));
+
+    return new TargetStatus.ThinPool(
+        Long.parseLong(tokens.get(0)),
+        metadata.used(),
+        metadata.total(),
+        data.used(),
+        data.total(),
+        !tokens.get(3).equals("-"),
+        Set.copyOf(tokens.subList(4, tokens.size())),
+        false);
+  }
+
+  private static TargetStatus thin(String mapped) {
+    return new TargetStatus.Thin(Long.parseLong(mapped) * Units.SECTOR_BYTES);
+  }
+
+  /// `<used>/<total> <metadata>`, or words: `Invalid`, `Overflow`, `Merge failed`, `Unknown`.
+  private static TargetStatus snapshot(List<String> tokens) {
+    if (!tokens.getFirst().contains("/")) {
+      return new TargetStatus.InvalidSnapshot(String.join(" ", tokens));
+    }
+    var store = Fraction.parse(tokens.getFirst());
+    return new TargetStatus.Snapshot(
+        store.used() * Units.SECTOR_BYTES,
+        store.total() * Units.SECTOR_BYTES,
+        Long.parseLong(tokens.get(1)) * Units.SECTOR_BYTES);
+  }
+
+  /// `112/1024`.
+  private record Fraction(long used, long total) {
+    static Fraction parse(String text) {
+      int slash = text.indexOf('/');
+      return new Fraction(
+          Long.parseLong(text.substring(0, slash)), Long.parseLong(text.substring(slash + 1)));
+    }
+  }
+}

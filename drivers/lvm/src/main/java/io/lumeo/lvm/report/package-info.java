@@ -1,0 +1,2 @@
+/// Parsers for the reports of LVM and device-mapper.
+package io.lumeo.lvm.report;

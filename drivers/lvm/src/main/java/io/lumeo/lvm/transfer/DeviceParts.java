@@ -1,0 +1,198 @@
+package io.lumeo.lvm.transfer;
+
+import io.lumeo.commands.Command;
+import io.lumeo.common.DeferredInterrupt;
+import io.lumeo.common.text.Units;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.plan.Step;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.RunDigest;
+import io.lumeo.storage.content.VolumeParts;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// A temporary device-mapper device that concatenates extents of a volume, so that `dd` can
+/// transfer many small extents at once and the host needs no program of ours.
+///
+/// It is padded with zero targets, which take no space. Otherwise udev could take it for the
+/// volume's file system and mount it by uuid.
+final class DeviceParts implements VolumeParts {
+  private static final int SECTORS_BEFORE = RunDigest.BEFORE_BYTES / Units.SECTOR_BYTES;
+  private static final int SECTORS_BEHIND = RunDigest.BEHIND_BYTES / Units.SECTOR_BYTES;
+  private static final String AT_ONCE = "bs=1048576";
+
+  private final HostCommands host;
+  private final String name;
+  private final long sizeBytes;
+  private final Cleanup cleanup;
+  private @Nullable DeviceStream reading;
+  private @Nullable DeviceStream writing;
+
+  /// Removes the device and whatever else was set up for it.
+  interface Cleanup extends AutoCloseable {
+    @Override
+    void close() throws StorageFailure;
+  }
+
+  /// @param name of a device that was [created][#create]
+  DeviceParts(HostCommands host, String name, long sizeBytes, Cleanup cleanup) {
+    this.host = host;
+    this.name = name;
+    this.sizeBytes = sizeBytes;
+    this.cleanup = cleanup;
+  }
+
+  /// Makes the device.
+  ///
+  /// @param name unused, and recorded for cleanup in case this process is killed
+  /// @param volume the device of the volume
+  static void create(
+      HostCommands host, String name, String volume, List<Extent> parts, boolean writable)
+      throws StorageFailure {
+    var create =
+        writable
+            ? Command.of("dmsetup", "create", name)
+            : Command.of("dmsetup", "create", name, "--readonly");
+    host.expectSuccess(create.reading(table(volume, parts)));
+  }
+
+  /// The device-mapper table: start, length and target of each extent, in sectors.
+  static String table(String volume, List<Extent> parts) {
+    var table = new StringBuilder("0 %d zero\n".formatted(SECTORS_BEFORE));
+    long at = SECTORS_BEFORE;
+    for (var part : parts) {
+      // Rounded, they would be other bytes, and the sums at both ends could still agree.
+      if (part.offset() % Units.SECTOR_BYTES != 0 || part.lengthBytes() % Units.SECTOR_BYTES != 0) {
+        throw new IllegalArgumentException(part + " is not made of whole sectors");
+      }
+      long sectors = part.lengthBytes() / Units.SECTOR_BYTES;
+      table.append(
+          "%s %s linear %s %s\n"
+              .formatted(at, sectors, volume, part.offset() / Units.SECTOR_BYTES));
+      at += sectors;
+    }
+    return table.append(at).append(' ').append(SECTORS_BEHIND).append(" zero\n").toString();
+  }
+
+  private String device() {
+    return "/dev/mapper/" + name;
+  }
+
+  @Override
+  public long sizeBytes() {
+    return sizeBytes;
+  }
+
+  /// Sequential reads share one `dd` process.
+  @Override
+  public ByteBuffer read(long position, int lengthBytes) throws StorageFailure {
+    if (reading == null || reading.position() != position) {
+      endStreams();
+      var read =
+          Command.of(
+                  "dd",
+                  "if=" + device(),
+                  AT_ONCE,
+                  "skip=" + (RunDigest.BEFORE_BYTES + position),
+                  "count=" + (sizeBytes - position),
+                  "iflag=skip_bytes,count_bytes,fullblock",
+                  "status=none")
+              .within(Step.LONG);
+      reading = DeviceStream.reading(host, read, position);
+    }
+    return reading.take(lengthBytes);
+  }
+
+  /// So do sequential writes; `dd` syncs at its end.
+  @Override
+  public void write(long position, ByteBuffer bytes) throws StorageFailure {
+    if (writing == null || writing.position() != position) {
+      endStreams();
+      var write =
+          Command.of(
+                  "dd",
+                  "of=" + device(),
+                  AT_ONCE,
+                  "seek=" + (RunDigest.BEFORE_BYTES + position),
+                  "iflag=fullblock",
+                  "oflag=seek_bytes",
+                  "conv=notrunc,nocreat,fsync",
+                  "status=none")
+              .within(Step.LONG);
+      writing = DeviceStream.writing(host, write, position);
+    }
+    writing.give(bytes);
+  }
+
+  /// Ends the open `dd`.
+  private void endStreams() throws StorageFailure {
+    var read = reading;
+    var written = writing;
+    reading = null;
+    writing = null;
+    if (read != null) {
+      read.abandon();
+    }
+    if (written != null) {
+      written.finish();
+    }
+  }
+
+  /// Verifies the discard: a pool may ignore it, or a partial chunk.
+  @Override
+  public void empty() throws StorageFailure {
+    endStreams();
+    host.run(Command.of("blkdiscard", device()).within(Step.LONG));
+    var isEmpty =
+        Command.of(
+                "cmp",
+                "--quiet",
+                "--bytes=" + (sizeBytes + RunDigest.BEFORE_BYTES),
+                device(),
+                "/dev/zero")
+            .within(Step.LONG);
+    if (!host.run(isEmpty).succeeded()) {
+      host.expectSuccess(
+          Command.of(
+                  "dd",
+                  "if=/dev/zero",
+                  "of=" + device(),
+                  AT_ONCE,
+                  "seek=" + RunDigest.BEFORE_BYTES,
+                  "count=" + sizeBytes,
+                  "iflag=count_bytes,fullblock",
+                  "oflag=seek_bytes",
+                  "conv=notrunc,nocreat,fsync",
+                  "status=none")
+              .within(Step.LONG));
+    }
+  }
+
+  @Override
+  public byte[] digest() throws StorageFailure {
+    endStreams();
+    var sum = host.expectSuccess(Command.of("sha256sum", device()).within(Step.LONG));
+    return HexFormat.of().parseHex(sum.split(" ", 2)[0]);
+  }
+
+  /// Also runs on an interrupted thread, or the device would leak.
+  @Override
+  public void close() throws StorageFailure {
+    try (var _ = DeferredInterrupt.begin();
+        cleanup) {
+      endStreams();
+    }
+  }
+
+  /// Removes the device if it exists. Retries while it is briefly open, as by udev.
+  static void remove(HostCommands host, String name) throws StorageFailure {
+    var command = Command.of("dmsetup", "remove", "--retry", name);
+    var removed = host.run(command);
+    if (!removed.succeeded() && host.run(Command.of("dmsetup", "info", name)).succeeded()) {
+      throw host.failed(command, removed);
+    }
+  }
+}

@@ -1,0 +1,152 @@
+package io.lumeo.lvm.transfer;
+
+import io.lumeo.commands.Command;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Cancelled;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channel;
+import java.nio.channels.Pipe;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+
+/// Streams data to or from one long-running command, since over ssh a command per buffer would cost
+/// more than the data. Not thread-safe.
+final class DeviceStream {
+  private final HostCommands host;
+  private final Pipe pipe;
+  private final FutureTask<String> command;
+  private long position;
+
+  private DeviceStream(HostCommands host, Pipe pipe, FutureTask<String> command, long position) {
+    this.host = host;
+    this.pipe = pipe;
+    this.command = command;
+    this.position = position;
+  }
+
+  /// Starts a command to read from.
+  ///
+  /// @param position the device offset at which its output begins
+  static DeviceStream reading(HostCommands host, Command command, long position)
+      throws StorageFailure {
+    var pipe = pipe();
+    return begin(host, pipe, command.to(pipe.sink()), pipe.sink(), position);
+  }
+
+  /// Starts a command to write to.
+  static DeviceStream writing(HostCommands host, Command command, long position)
+      throws StorageFailure {
+    var pipe = pipe();
+    return begin(host, pipe, command.from(pipe.source()), pipe.source(), position);
+  }
+
+  private static Pipe pipe() throws CommandFailed {
+    try {
+      return Pipe.open();
+    } catch (IOException e) {
+      throw new CommandFailed("no pipe can be made: " + e.getMessage(), e);
+    }
+  }
+
+  /// @param end the command's end of the pipe, closed when it exits
+  private static DeviceStream begin(
+      HostCommands host, Pipe pipe, Command command, Channel end, long position) {
+    var task =
+        new FutureTask<>(() -> {
+          try (end) {
+            return host.expectSuccess(command);
+          }
+        });
+    Thread.ofPlatform().daemon().name(command.program() + " of a volume").start(task);
+    return new DeviceStream(host, pipe, task, position);
+  }
+
+  /// Where the next piece is.
+  long position() {
+    return position;
+  }
+
+  ByteBuffer take(int lengthBytes) throws StorageFailure {
+    var bytes = ByteBuffer.allocate(lengthBytes);
+    try {
+      int read;
+      do {
+        read = pipe.source().read(bytes);
+      } while (read >= 0 && bytes.hasRemaining());
+    } catch (IOException e) {
+      throw interrupted(e);
+    }
+    if (bytes.hasRemaining()) {
+      await();
+      throw new CommandFailed(
+          "%s gave %d bytes of a volume where %d were asked for; look at the kernel's log there"
+              .formatted(host.host(), bytes.position(), lengthBytes));
+    }
+    position += lengthBytes;
+    return bytes.flip();
+  }
+
+  void give(ByteBuffer bytes) throws StorageFailure {
+    position += bytes.remaining();
+    var rest = bytes.duplicate();
+    try {
+      while (rest.hasRemaining()) {
+        pipe.sink().write(rest);
+      }
+    } catch (IOException e) {
+      if (!Thread.currentThread().isInterrupted()) {
+        await(); // the command has ended too early, and says why
+      }
+      throw interrupted(e);
+    }
+  }
+
+  private StorageFailure interrupted(IOException e) {
+    return Thread.currentThread().isInterrupted()
+        ? new Cancelled("carrying a volume of %s was interrupted".formatted(host.host()))
+        : new CommandFailed(
+            "the way to a volume of %s broke: %s".formatted(host.host(), e.getMessage()), e);
+  }
+
+  /// Closes the command's input and waits until all is written.
+  void finish() throws StorageFailure {
+    close(pipe.sink());
+    await();
+  }
+
+  /// Stops reading. The command may then fail on its next write, which is ignored.
+  void abandon() throws StorageFailure {
+    close(pipe.source());
+    try {
+      await();
+    } catch (CommandFailed | StorageFailure.Unreachable notReadToItsEnd) {
+      return;
+    }
+  }
+
+  private static void close(Channel end) throws CommandFailed {
+    try {
+      end.close();
+    } catch (IOException e) {
+      throw new CommandFailed("a pipe cannot be closed: " + e.getMessage(), e);
+    }
+  }
+
+  private void await() throws StorageFailure {
+    try {
+      command.get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof StorageFailure failure) {
+        throw failure;
+      }
+      throw new IllegalStateException(e.getCause());
+    } catch (InterruptedException e) {
+      command.cancel(true);
+      Thread.currentThread().interrupt();
+      throw new Cancelled("carrying a volume of %s was interrupted".formatted(host.host()));
+    }
+  }
+}

@@ -1,0 +1,178 @@
+package io.lumeo.lvm.transfer;
+
+import io.lumeo.commands.Command;
+import io.lumeo.common.DeferredInterrupt;
+import io.lumeo.common.text.Units;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.VolumeParts;
+import io.lumeo.storage.plan.ChangeLocks;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.StateFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/// Tracks open [DeviceParts] by a marker file and a lock each, so that devices of killed processes
+/// are found and removed: they would invisibly keep a snapshot open.
+///
+/// @param marks the folder of the markers, each named as its device and naming the volume to
+///   deactivate afterwards
+public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation activation) {
+  private static final String PREFIX = "lumeo-parts-";
+
+  /// A volume that is active only while parts of it are open.
+  ///
+  /// @param group the uuid of its group
+  public record Inactive(String group, String uuid) {}
+
+  /// Activates or deactivates a volume.
+  @FunctionalInterface
+  public interface Activation {
+    void set(Inactive volume, boolean active) throws StorageFailure;
+  }
+
+  public VolumeParts open(
+      PlanId id, String device, Optional<Inactive> inactive, List<Extent> parts, boolean writable)
+      throws StorageFailure {
+    var name = PREFIX + id.text().toLowerCase(Locale.ROOT);
+    var held = locks.take(name, "parts of " + device);
+    DeviceParts.Cleanup cleanup =
+        () -> {
+          try (held) {
+            release(name);
+          }
+        };
+    try {
+      mark(name, inactive);
+      if (inactive.isPresent()) {
+        activation.set(inactive.get(), true);
+      }
+      if (inactive.isEmpty() && !writable) {
+        createOnActive(name, device, parts);
+      } else {
+        DeviceParts.create(host, name, device, parts, writable);
+      }
+      return new DeviceParts(host, name, Extent.sum(parts), cleanup);
+    } catch (StorageFailure e) {
+      // If the clean-up fails too, that is suppressed: the marker stays for whoever comes next.
+      try (cleanup) {
+        throw e;
+      }
+    }
+  }
+
+  /// The device mapper cannot map a volume that is mounted, but it can map a loop device on it.
+  /// Direct I/O bypasses the buffers that the file system has changed in memory.
+  private void createOnActive(String name, String device, List<Extent> parts)
+      throws StorageFailure {
+    try {
+      DeviceParts.create(host, name, device, parts, false);
+    } catch (StorageFailure.CommandFailed direct) {
+      try (var _ = DeferredInterrupt.begin()) {
+        var sectorBytes = host.expectSuccess(Command.of("blockdev", "--getss", device)).strip();
+        var loop =
+            host.expectSuccess(
+                    Command.of(
+                        "losetup",
+                        "--find",
+                        "--show",
+                        "--read-only",
+                        "--direct-io=on",
+                        "--sector-size",
+                        sectorBytes,
+                        device))
+                .strip();
+        // The kernel defers the detachment until the mapping is removed.
+        try (DeviceParts.Cleanup _ =
+            () -> host.expectSuccess(Command.of("losetup", "--detach", loop))) {
+          DeviceParts.create(host, name, loop, parts, false);
+        }
+      } catch (StorageFailure.CommandFailed throughLoop) {
+        direct.addSuppressed(throughLoop);
+        throw direct;
+      }
+    }
+  }
+
+  /// Reads a device through a temporary read-only mapping. Tools that open a device exclusively can
+  /// open the mapping even while a thin pool holds the device.
+  <T> T throughMapping(
+      PlanId id, String device, long sizeBytes, MetadataSnapshots.Reading<T> reading)
+      throws StorageFailure {
+    var name = PREFIX + id.text().toLowerCase(Locale.ROOT);
+    try (var _ = locks.take(name, "parts of " + device);
+        DeviceParts.Cleanup _ = () -> release(name)) {
+      mark(name, Optional.empty());
+      host.expectSuccess(
+          Command.of("dmsetup", "create", name, "--readonly")
+              .reading("0 " + sizeBytes / Units.SECTOR_BYTES + " linear " + device + " 0\n"));
+      return reading.from("/dev/mapper/" + name);
+    }
+  }
+
+  /// Records the device before it is created.
+  void mark(String name, Optional<Inactive> inactive) throws StorageFailure {
+    var mark = marks.resolve(name);
+    try {
+      StateFiles.write(mark, inactive.map(it -> it.group() + " " + it.uuid()).orElse(""));
+    } catch (IOException e) {
+      throw new StorageFailure.Refused(
+          "no volume is opened, as %s cannot be written: %s".formatted(mark, e.getMessage()));
+    }
+  }
+
+  /// The marker is deleted last, so that a failed cleanup is retried.
+  private void release(String name) throws StorageFailure {
+    DeviceParts.remove(host, name);
+    var mark = marks.resolve(name);
+    try {
+      var inactive = Files.exists(mark) ? Files.readString(mark).split(" ", -1) : new String[0];
+      if (inactive.length == 2) {
+        activation.set(new Inactive(inactive[0], inactive[1]), false);
+      }
+      Files.deleteIfExists(mark);
+    } catch (IOException e) {
+      throw new StorageFailure.Refused("%s cannot be removed: %s".formatted(mark, e.getMessage()));
+    }
+    locks.forget(name);
+  }
+
+  /// Whether there may be leftovers.
+  public boolean isAnyMarked() throws StorageFailure {
+    return !marked().isEmpty();
+  }
+
+  /// Removes the devices left by killed processes.
+  public void releaseLeftovers() throws StorageFailure {
+    for (var name : marked()) {
+      releaseIfUnlocked(name);
+    }
+  }
+
+  private void releaseIfUnlocked(String name) throws StorageFailure {
+    try (var held = locks.takeIfFree(name, name).orElse(null)) {
+      if (held != null) {
+        release(name);
+      }
+    } catch (StorageFailure.CommandFailed notNow) {
+      // It stays marked for a retry, and blocks no other volume.
+      return;
+    }
+  }
+
+  private List<String> marked() throws StorageFailure {
+    if (!Files.isDirectory(marks)) {
+      return List.of();
+    }
+    try (var files = Files.list(marks)) {
+      return files.map(file -> file.getFileName().toString()).sorted().toList();
+    } catch (IOException e) {
+      throw new StorageFailure.Refused("%s cannot be read: %s".formatted(marks, e.getMessage()));
+    }
+  }
+}

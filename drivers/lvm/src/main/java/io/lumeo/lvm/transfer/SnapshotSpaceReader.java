@@ -1,0 +1,187 @@
+package io.lumeo.lvm.transfer;
+
+import io.lumeo.commands.Command;
+import io.lumeo.common.Progress;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.inventory.HostState;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/// Measures the exclusive space of volumes and snapshots, by `thin_ls` and `thin_delta` on a
+/// metadata snapshot.
+public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataSnapshots) {
+  /// Short, as the metadata snapshot pins the pool's metadata blocks.
+  private static final Duration DEADLINE = Duration.ofMinutes(1);
+
+  private static final Duration DELTA_DEADLINE = Duration.ofSeconds(10);
+
+  /// Maximum snapshot pairs compared; newer snapshots then count only their exclusive bytes.
+  private static final int MOST_DELTAS = 32;
+
+  private static final int DELTA_LIMIT_BYTES = 8 << 20;
+
+  private static final Pattern SPACES = Pattern.compile("\\s+");
+
+  /// What the snapshots of a pool hold; nothing of a pool that has none, or is not active.
+  ///
+  /// @throws StorageFailure.Refused if the pool has too little room for metadata
+  public List<SnapshotSpace> read(HostState state, String poolUuid) throws StorageFailure {
+    for (var group : state.report().groups()) {
+      for (var pool : group.volumes()) {
+        if (pool.uuid().equals(poolUuid) && pool.isThinPool() && pool.active()) {
+          var thin =
+              group.volumes().stream()
+                  .filter(volume -> volume.isThin() && volume.pool().equals(pool.name()))
+                  .toList();
+          if (thin.stream().anyMatch(SnapshotSpaceReader::hasKnownOrigin)) {
+            return metadataSnapshots.during(state, pool, metadata -> read(metadata, thin));
+          }
+        }
+      }
+    }
+    return List.of();
+  }
+
+  private List<SnapshotSpace> read(String metadata, List<VolumeRow> thin) throws StorageFailure {
+    var unique = unique(metadata);
+    var newer = newer(thin);
+    var spaces = new ArrayList<SnapshotSpace>();
+    var deltas = MOST_DELTAS;
+    for (var snapshot : oldestFirst(thin)) {
+      var id = ThinDelta.id(snapshot);
+      var alone = unique.get(id);
+      var next = newer.get(snapshot.uuid());
+      if (alone != null) {
+        var ending = Optional.<Long>empty();
+        if (next != null && deltas-- > 0) {
+          ending = onlyInFirst(metadata, id, ThinDelta.id(next));
+          // After one timeout, skip the rest.
+          deltas = ending.isPresent() ? deltas : 0;
+        }
+        spaces.add(new SnapshotSpace(snapshot.uuid(), alone, Math.max(alone, ending.orElse(0L))));
+      }
+    }
+    return spaces;
+  }
+
+  /// What deleting each volume alone would free, by uuid. Each thin pool is read once; the volumes
+  /// of an inactive pool are left out.
+  public Map<String, Long> exclusiveBytes(HostState state, Set<String> uuids, Progress progress)
+      throws StorageFailure {
+    var bytes = new HashMap<String, Long>();
+    for (var group : state.report().groups()) {
+      var wanted = group.volumes().stream().filter(row -> uuids.contains(row.uuid())).toList();
+      wanted.stream()
+          .filter(row -> !row.isThin())
+          .forEach(row -> bytes.put(row.uuid(), row.sizeBytes()));
+      var byPool =
+          wanted.stream().filter(VolumeRow::isThin).collect(Collectors.groupingBy(VolumeRow::pool));
+      for (var pool : group.volumes()) {
+        var thin = byPool.get(pool.name());
+        if (thin != null && pool.active()) {
+          progress.report("count the blocks of " + pool.fullName(), bytes.size(), uuids.size());
+          if (progress.isCancelled()) {
+            throw new StorageFailure.Cancelled("counting was stopped before " + pool.fullName());
+          }
+          bytes.putAll(
+              metadataSnapshots.during(state, pool, metadata -> exclusiveBytes(metadata, thin)));
+        }
+      }
+    }
+    return bytes;
+  }
+
+  private Map<String, Long> exclusiveBytes(String metadata, List<VolumeRow> thin)
+      throws StorageFailure {
+    var unique = unique(metadata);
+    var bytes = new HashMap<String, Long>();
+    for (var volume : thin) {
+      var alone = unique.get(ThinDelta.id(volume));
+      if (alone != null) {
+        bytes.put(volume.uuid(), alone);
+      }
+    }
+    return bytes;
+  }
+
+  /// Whether it is a snapshot whose origin is known.
+  private static boolean hasKnownOrigin(VolumeRow volume) {
+    return volume.isThinSnapshot() && !volume.originUuid().isEmpty();
+  }
+
+  private static List<VolumeRow> oldestFirst(List<VolumeRow> thin) {
+    return thin.stream()
+        .filter(volume -> hasKnownOrigin(volume) && volume.createdAt() != null)
+        .sorted(Comparator.comparing(VolumeRow::createdAt).thenComparing(VolumeRow::uuid))
+        .toList();
+  }
+
+  /// Each snapshot's successor: the next snapshot of the same origin, or finally the origin.
+  private static Map<String, VolumeRow> newer(List<VolumeRow> thin) {
+    var next = new HashMap<String, VolumeRow>();
+    thin.forEach(volume -> next.put(volume.uuid(), volume));
+    var newer = new HashMap<String, VolumeRow>();
+    for (var snapshot : oldestFirst(thin).reversed()) {
+      var after = next.put(snapshot.originUuid(), snapshot);
+      if (after != null) {
+        newer.put(snapshot.uuid(), after);
+      }
+    }
+    return newer;
+  }
+
+  /// Bytes that are mapped by one device alone, by thin id.
+  private Map<Long, Long> unique(String metadata) throws StorageFailure {
+    var listed =
+        host.expectSuccess(
+            Command.of("thin_ls", "-m", "--no-headers", "-o", "DEV,EXCLUSIVE_BYTES", metadata)
+                .within(DEADLINE));
+    var unique = new HashMap<Long, Long>();
+    for (var line : listed.lines().toList()) {
+      var words = SPACES.split(line.strip(), -1);
+      if (words.length == 2) {
+        unique.put(number(words[0], line), number(words[1], line));
+      }
+    }
+    return unique;
+  }
+
+  private long number(String word, String line) throws StorageFailure {
+    try {
+      return Long.parseLong(word);
+    } catch (NumberFormatException e) {
+      throw new StorageFailure.CommandFailed(
+          "thin_ls on %s says '%s', which is no list of volumes".formatted(host.host(), line), e);
+    }
+  }
+
+  /// What the first maps and the second does not, or maps to something else; empty when that would
+  /// take too long to tell.
+  private Optional<Long> onlyInFirst(String metadata, long first, long second)
+      throws StorageFailure {
+    var command =
+        ThinDelta.command(metadata, first, second)
+            .within(DELTA_DEADLINE)
+            .keeping(DELTA_LIMIT_BYTES);
+    try {
+      var result = host.run(command);
+      return result.succeeded() && !result.truncated()
+          ? Optional.of(ThinDeltaParser.of(result.stdout()).bytes())
+          : Optional.empty();
+    } catch (StorageFailure.TimedOut tooLong) {
+      // The exclusive bytes remain as a lower bound.
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,132 @@
+package io.lumeo.lvm.transfer;
+
+import io.lumeo.commands.Command;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.inventory.KernelStatus;
+import io.lumeo.lvm.plan.Guards;
+import io.lumeo.lvm.plan.PlanContext;
+import io.lumeo.lvm.plan.Step;
+import io.lumeo.lvm.report.VolumeRow;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.content.Delta;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.naming.OwnTags;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Compares two thin devices of one pool with `thin_delta`; [ThinDeltaParser] parses the output.
+///
+/// @param metadataSnapshots keeps the metadata readable
+public record ThinDelta(
+    HostCommands host, MetadataSnapshots metadataSnapshots, OpenParts openParts) {
+  /// Where a thin snapshot differs from another one of its pool.
+  ///
+  /// @param snapshot its uuid
+  /// @param base the other one's, or null for a volume that never held anything
+  public Delta between(PlanContext context, String snapshot, @Nullable String base)
+      throws StorageFailure {
+    var first = context.volume(snapshot);
+    Guards.canBeCopied(context, first);
+    var second = base == null ? first : context.volume(base);
+    Guards.canBeCopied(context, second);
+    if (!first.poolUuid().equals(second.poolUuid())) {
+      throw new StorageFailure.Refused(
+          "%s and %s are not in one pool, so they have no block in common"
+              .formatted(first.fullName(), second.fullName()));
+    }
+    var parser = new ThinDeltaParser(base == null ? 0 : second.sizeBytes());
+    var pool = context.volume(first.poolUuid());
+    if (context.host().isReadOnly(pool)) {
+      compareInPlace(context, pool, id(first), id(second), parser);
+    } else if (base == null && MetadataSnapshots.isTooFull(pool)) {
+      // The holes cannot be listed safely, so a first copy reads everything.
+      return new Delta(List.of(new Extent(0, first.sizeBytes())), List.of());
+    } else {
+      metadataSnapshots.during(
+          context.host(),
+          pool,
+          metadata ->
+              host.expectSuccess(
+                  command(metadata, id(first), id(second)).within(Step.SHORT).to(parser)));
+    }
+    var delta = parser.delta();
+    return new Delta(
+        Extent.tidy(delta.written(), first.sizeBytes()),
+        Extent.tidy(delta.emptied(), first.sizeBytes()));
+  }
+
+  /// The ranges that a thin snapshot still maps as it did when it was created. None if the pool
+  /// cannot reserve a metadata snapshot.
+  public List<Extent> inherited(PlanContext context, String snapshot) throws StorageFailure {
+    var volume = context.volume(snapshot);
+    Guards.canBeCopied(context, volume);
+    var pool = context.volume(volume.poolUuid());
+    // A device that has replaced the original in a rollback inherited its modifications too.
+    boolean isReplacement = volume.tags().contains(OwnTags.identity(snapshot));
+    if (isReplacement || context.host().isReadOnly(pool) || MetadataSnapshots.isTooFull(pool)) {
+      return List.of();
+    }
+    var parser = new ThinDumpParser();
+    metadataSnapshots.during(
+        context.host(),
+        pool,
+        metadata ->
+            host.expectSuccess(
+                Command.of(
+                        "thin_dump",
+                        "--metadata-snap",
+                        "--dev-id",
+                        Long.toString(id(volume)),
+                        metadata)
+                    .within(Step.LONG)
+                    .to(parser)));
+    return Extent.tidy(parser.inherited(), volume.sizeBytes());
+  }
+
+  /// The number by which the pool knows a thin volume.
+  public static long id(VolumeRow volume) {
+    return volume.segments().stream()
+        .flatMapToLong(segment -> segment.thinId().stream())
+        .findFirst()
+        .orElse(-1);
+  }
+
+  /// @param metadata the device of a pool's frozen metadata
+  static Command command(String metadata, long first, long second) {
+    return Command.of(
+        "thin_delta",
+        "-m",
+        "--thin1",
+        Long.toString(first),
+        "--thin2",
+        Long.toString(second),
+        metadata);
+  }
+
+  /// A read-only pool cannot reserve a metadata snapshot, and needs none while it stays read-only.
+  private void compareInPlace(
+      PlanContext context, VolumeRow pool, long first, long second, ThinDeltaParser parser)
+      throws StorageFailure {
+    openParts.throughMapping(
+        context.id(),
+        "/dev/mapper/" + pool.deviceName() + "_tmeta",
+        Math.min(pool.metadataBytes(), Guards.LARGEST_METADATA_BYTES),
+        metadata ->
+            host.expectSuccess(
+                Command.of(
+                        "thin_delta",
+                        "--thin1",
+                        Long.toString(first),
+                        "--thin2",
+                        Long.toString(second),
+                        metadata)
+                    .within(Step.SHORT)
+                    .to(parser)));
+    var after = new KernelStatus(host).read(context.host().report()).get(pool.uuid());
+    if (!Objects.equals(after, context.host().status().get(pool.uuid()))) {
+      throw new StorageFailure.Moved(
+          "%s changed while its metadata were read; copy again".formatted(pool.fullName()));
+    }
+  }
+}

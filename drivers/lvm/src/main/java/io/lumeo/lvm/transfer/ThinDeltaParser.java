@@ -1,0 +1,106 @@
+package io.lumeo.lvm.transfer;
+
+import io.lumeo.common.text.Units;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.content.Delta;
+import io.lumeo.storage.content.Extent;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/// Streaming parser for `thin_delta` output, which can have millions of runs for a fragmented
+/// volume. Versions 0.9 and 1.x share the format: runs of blocks that are the same, different, or
+/// in one device only.
+final class ThinDeltaParser extends XmlTagChannel {
+  /// Maximum number of extents. Beyond it the closest are merged, so the gaps are transferred too:
+  /// slower, but correct.
+  static final int MOST_PARTS = 1 << 18;
+
+  private static final Pattern BLOCK_SIZE =
+      Pattern.compile("<superblock\\b[^>]*\\bdata_block_size=\"(\\d{1,9})\"");
+  private static final Pattern RUN =
+      Pattern.compile(
+          "<(same|different|left_only|right_only)\\b(?=[^>]*\\bbegin=\"(\\d{1,15})\")(?=[^>]*\\blength=\"(\\d{1,15})\")");
+
+  private final long commonBytes;
+
+  private final List<Extent> emptied = new ArrayList<>();
+  private List<Extent> written = new ArrayList<>();
+  private long joinedGapBytes;
+  private long blockBytes;
+  private boolean whole;
+
+  /// @param commonBytes the size of the second device. Shared blocks beyond it count as written, as
+  ///   they were never visible there: a shrunk volume keeps its blocks and shows them again when it
+  ///   grows. 0 for all blocks of the first
+  ThinDeltaParser(long commonBytes) {
+    this.commonBytes = commonBytes;
+  }
+
+  /// Parses a whole output for two devices of one size.
+  static Delta of(String text) throws StorageFailure {
+    var parser = new ThinDeltaParser(Long.MAX_VALUE);
+    text.chars().forEach(next -> parser.take((char) next));
+    return parser.delta();
+  }
+
+  @Override
+  void read(String one) {
+    var size = BLOCK_SIZE.matcher(one);
+    var run = RUN.matcher(one);
+    if (size.lookingAt()) {
+      blockBytes = Long.parseLong(size.group(1)) * Units.SECTOR_BYTES;
+    } else if (one.equals("</superblock>")) {
+      whole = blockBytes > 0;
+    } else if (blockBytes > 0 && run.lookingAt()) {
+      add(
+          run.group(1),
+          new Extent(
+              Long.parseLong(run.group(2)) * blockBytes,
+              Long.parseLong(run.group(3)) * blockBytes));
+    }
+  }
+
+  private void add(String kind, Extent run) {
+    switch (kind) {
+      case "same" -> {
+        if (run.end() > commonBytes) {
+          long from = Math.max(run.offset(), commonBytes);
+          addWritten(new Extent(from, run.end() - from));
+        }
+      }
+      case "right_only" -> emptied.add(run);
+      default -> addWritten(run);
+    }
+  }
+
+  private void addWritten(Extent next) {
+    join(written, next);
+    while (written.size() > MOST_PARTS) {
+      joinedGapBytes = Math.max(blockBytes, 2 * joinedGapBytes);
+      var joined = new ArrayList<Extent>();
+      written.forEach(part -> join(joined, part));
+      written = joined;
+    }
+  }
+
+  private void join(List<Extent> parts, Extent next) {
+    var last = parts.isEmpty() ? null : parts.getLast();
+    if (last != null && next.offset() - last.end() <= joinedGapBytes) {
+      parts.set(parts.size() - 1, new Extent(last.offset(), next.end() - last.offset()));
+    } else {
+      parts.add(next);
+    }
+  }
+
+  /// What is different in the first device.
+  ///
+  /// @throws StorageFailure.CommandFailed if the output is not thin_delta's, or is incomplete
+  Delta delta() throws StorageFailure {
+    if (!whole) {
+      throw new StorageFailure.CommandFailed(
+          "thin_delta said nothing of the pool's blocks; is the version of thin-provisioning-tools 0.9 or newer?");
+    }
+    return new Delta(List.copyOf(written), List.copyOf(emptied));
+  }
+}

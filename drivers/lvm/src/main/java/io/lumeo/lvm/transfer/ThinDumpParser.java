@@ -1,0 +1,56 @@
+package io.lumeo.lvm.transfer;
+
+import io.lumeo.common.text.Units;
+import io.lumeo.storage.content.Extent;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Finds the inherited mappings in the `thin_dump` output of one device: those whose time on the
+/// pool's snapshot clock is before the device's creation time.
+///
+/// The kernel never writes through such a mapping. It allocates a new block and stamps the mapping
+/// with the current time (`__snapshotted_since` in `dm-thin-metadata.c`), even if no other device
+/// shares the old block any more. An inherited mapping therefore still has its original content.
+///
+/// Mappings outside the `<device>` element, and ranges beyond [ThinDeltaParser#MOST_PARTS], are
+/// omitted; the caller then verifies more data.
+final class ThinDumpParser extends XmlTagChannel {
+  private final List<Extent> inherited = new ArrayList<>();
+  private long blockBytes;
+  private long creationTime;
+
+  @Override
+  void read(String tag) {
+    if (tag.startsWith("<superblock ")) {
+      blockBytes = attribute(tag, "data_block_size") * Units.SECTOR_BYTES;
+    } else if (tag.startsWith("<device ")) {
+      creationTime = attribute(tag, "creation_time");
+    } else if (tag.startsWith("<single_mapping ") && attribute(tag, "time") < creationTime) {
+      add(attribute(tag, "origin_block"), 1);
+    } else if (tag.startsWith("<range_mapping ") && attribute(tag, "time") < creationTime) {
+      add(attribute(tag, "origin_begin"), attribute(tag, "length"));
+    }
+  }
+
+  /// The inherited byte ranges, in ascending order.
+  List<Extent> inherited() {
+    return inherited;
+  }
+
+  private void add(long firstBlock, long blocks) {
+    long begin = firstBlock * blockBytes;
+    long end = begin + blocks * blockBytes;
+    if (!inherited.isEmpty() && inherited.getLast().end() == begin) {
+      begin = inherited.removeLast().offset();
+    }
+    if (inherited.size() < ThinDeltaParser.MOST_PARTS) {
+      inherited.add(new Extent(begin, end - begin));
+    }
+  }
+
+  private static long attribute(String tag, String name) {
+    var prefix = " " + name + "=\"";
+    int begin = tag.indexOf(prefix) + prefix.length();
+    return Long.parseLong(tag, begin, tag.indexOf('"', begin), 10);
+  }
+}

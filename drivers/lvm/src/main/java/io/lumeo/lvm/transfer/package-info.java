@@ -1,0 +1,2 @@
+/// Reads, writes and compares the blocks of thin volumes.
+package io.lumeo.lvm.transfer;

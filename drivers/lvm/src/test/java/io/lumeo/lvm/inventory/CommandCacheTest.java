@@ -1,0 +1,71 @@
+package io.lumeo.lvm.inventory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Commands;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+/// What is believed for a while is what was said after it was last forgotten, and said in earnest.
+class CommandCacheTest {
+  private static final Command QUESTION = Command.of("lvm", "lvmconfig");
+
+  private Instant now = Instant.parse("2026-03-01T12:00:00Z");
+  private int asked;
+  private int exit;
+  private Runnable meanwhile = () -> {};
+
+  private final CommandCache answers =
+      new CommandCache(
+          new HostCommands(
+              new Commands() {
+                @Override
+                public String host() {
+                  return "here";
+                }
+
+                @Override
+                public CommandResult run(Command command) {
+                  asked++;
+                  meanwhile.run();
+                  return new CommandResult(exit, "answer " + asked, "", Duration.ZERO, false);
+                }
+              }),
+          () -> now);
+
+  private String ask() throws StorageFailure {
+    return answers.run(QUESTION).stdout();
+  }
+
+  @Test
+  void anAnswerIsBelievedForFiveMinutes() throws StorageFailure {
+    assertThat(ask()).isEqualTo("answer 1");
+    now = now.plusSeconds(299);
+    assertThat(ask()).isEqualTo("answer 1");
+    now = now.plusSeconds(1);
+    assertThat(ask()).isEqualTo("answer 2");
+    answers.forget();
+    assertThat(ask()).isEqualTo("answer 3");
+  }
+
+  @Test
+  void whatWasAskedBeforeItWasForgottenIsNotBelieved() throws StorageFailure {
+    meanwhile = answers::forget;
+    assertThat(ask()).isEqualTo("answer 1");
+    meanwhile = () -> {};
+    assertThat(ask()).isEqualTo("answer 2");
+  }
+
+  @Test
+  void aFailureIsNoAnswerForTheNext() throws StorageFailure {
+    exit = 5;
+    assertThat(ask()).isEqualTo("answer 1");
+    exit = 0;
+    assertThat(ask()).isEqualTo("answer 2");
+  }
+}

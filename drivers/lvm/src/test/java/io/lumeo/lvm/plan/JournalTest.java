@@ -1,0 +1,82 @@
+package io.lumeo.lvm.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Change.StoreSize;
+import io.lumeo.storage.plan.Draft;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanEntry;
+import io.lumeo.storage.plan.PlanId;
+import io.lumeo.storage.plan.PlanJournal;
+import io.lumeo.testing.RecordSamples;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The journal gives back what it was given, with every kind of condition.
+class JournalTest {
+  private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
+  private static final TreeSet<String> TAGS = new TreeSet<>(Set.of("a=b", "c"));
+
+  @TempDir Path folder;
+
+  private static final Change CHANGE =
+      new Change.CreateSnapshot("v", "n", new StoreSize.OfOrigin(20), true, false, TAGS);
+
+  private static final List<Condition> CONDITIONS = RecordSamples.of(Condition.class);
+
+  @Test
+  void everyConditionHasWords() {
+    assertThat(CONDITIONS).allSatisfy(c -> assertThat(c.words()).isNotBlank());
+  }
+
+  @Test
+  void whatIsWrittenIsReadAgainAsItWas() throws StorageFailure {
+    var journal = new PlanJournal<>(folder, Step.class);
+    var written = new ArrayList<PlanEntry<Step>>();
+    for (int i = 0; i < 3; i++) {
+      var entry = entry(i).with(0, PlanEntry.State.DONE).with(1, PlanEntry.State.BEGUN);
+      journal.write(entry);
+      written.add(entry);
+    }
+    for (var entry : written) {
+      assertThat(new PlanJournal<>(folder, Step.class).toResume(entry.id())).contains(entry);
+    }
+    assertThat(written.getFirst().unfinished().stepsDone()).isEqualTo(1);
+  }
+
+  private static PlanEntry<Step> entry(int number) {
+    var steps = new ArrayList<Step>();
+    for (var condition : CONDITIONS) {
+      steps.add(
+          Step.of("do \"it\"", List.of("lvm", "x\ny"), condition)
+              .reading("input\n")
+              .undoneBy(List.of("lvm", "back"))
+              .requiring(condition, condition)
+              .acceptingExits(0, 1)
+              .within(Duration.ofSeconds(3)));
+    }
+    steps.add(Step.harmless("look", List.of("true")));
+    var plan =
+        new Plan(
+            PlanId.at(NOW.plusSeconds(number), new Random(number)).text(),
+            "host",
+            CHANGE,
+            "g",
+            12,
+            List.of("p"),
+            steps.stream().map(Step::shown).toList(),
+            List.of("e"),
+            List.of("n"));
+    return PlanEntry.begin(new Draft<>(plan, TAGS, steps), NOW);
+  }
+}

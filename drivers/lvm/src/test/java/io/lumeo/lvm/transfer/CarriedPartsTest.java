@@ -1,0 +1,464 @@
+package io.lumeo.lvm.transfer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Commands;
+import io.lumeo.common.Progress;
+import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.lvm.LvmSystem;
+import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.Delta;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.content.RunDigest;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.ChangeLocks;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeSet;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Snapshots are read from a host, and copies written to one, in parts that the device mapper shows
+/// as one device for a while.
+class CarriedPartsTest {
+  private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
+  private static final int SECTOR = 512;
+  private static final long BLOCK = 64 << 10;
+
+  @TempDir Path folder;
+
+  private final SimulatedHost host = new SimulatedHost();
+  private final DeviceMapper mapper = new DeviceMapper();
+  private SimulatedHost.Lv pool;
+  private SimulatedHost.Lv monday;
+  private LvmSystem lvm;
+
+  @BeforeEach
+  void make() {
+    pool = host.pool("pool", 200);
+    host.thin("home", "pool", 2);
+    monday = host.thin("monday", "pool", 2).of("home");
+    monday.active = false;
+    monday.skip = true;
+    lvm = system();
+  }
+
+  private LvmSystem system() {
+    return new LvmSystem(
+        "here", mapper, folder, DriverRules.defaults(), () -> NOW, new Random(folder.hashCode()));
+  }
+
+  /// The simulated host with what its volumes hold, and the devices that are made of them.
+  private final class DeviceMapper implements Commands {
+    private final Map<String, byte[]> contents = new HashMap<>();
+    private final Map<String, List<String>> tables = new HashMap<>();
+    private boolean discards = true;
+    private boolean isCut;
+    private String delta = "";
+
+    @Override
+    public String host() {
+      return host.host();
+    }
+
+    @Override
+    public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+      var a = command.arguments();
+      return switch (a.getFirst()) {
+        case "dmsetup" ->
+            a.get(1).matches("create|remove|info") ? device(command) : host.run(command);
+        case "dd" -> copy(command);
+        case "sha256sum" ->
+            ok(HexFormat.of().formatHex(sum(device(a.getLast()))) + "  " + a.getLast());
+        case "blkdiscard" -> {
+          write(
+              device(a.getLast()), 0, discards ? new byte[size(device(a.getLast()))] : new byte[0]);
+          yield ok("");
+        }
+        case "cmp" -> {
+          var bytes = read(device(a.get(3)), 0, Integer.parseInt(a.get(2).replace("--bytes=", "")));
+          yield isZero(bytes) ? ok("") : new CommandResult(1, "", "", Duration.ZERO, false);
+        }
+        case "thin_delta" -> {
+          hand(command, delta.getBytes(UTF_8));
+          yield ok("");
+        }
+        default -> host.run(command);
+      };
+    }
+
+    private static boolean isZero(byte[] bytes) {
+      return Arrays.equals(bytes, new byte[bytes.length]);
+    }
+
+    private static CommandResult ok(String text) {
+      return new CommandResult(0, text, "", Duration.ZERO, false);
+    }
+
+    private CommandResult device(Command command) {
+      var a = command.arguments();
+      if (a.get(1).equals("create")) {
+        tables.put(a.get(2), UTF_8.decode(command.input().duplicate()).toString().lines().toList());
+        return ok("");
+      }
+      boolean isThere =
+          a.get(1).equals("remove")
+              ? tables.remove(a.getLast()) != null
+              : tables.containsKey(a.getLast());
+      return isThere ? ok("") : new CommandResult(1, "", "no such device", Duration.ZERO, false);
+    }
+
+    private List<String> device(String path) {
+      return tables.get(path.replace("/dev/mapper/", ""));
+    }
+
+    private static int size(List<String> table) {
+      var last = table.getLast().split(" ", -1);
+      return (Integer.parseInt(last[0]) + Integer.parseInt(last[1])) * SECTOR;
+    }
+
+    private CommandResult copy(Command command) {
+      var options = new HashMap<String, String>();
+      for (var word : command.arguments().subList(1, command.arguments().size())) {
+        options.put(word.substring(0, word.indexOf('=')), word.substring(word.indexOf('=') + 1));
+      }
+      int count = Integer.parseInt(options.getOrDefault("count", "0"));
+      if (!options.containsKey("of")) {
+        int skip = Integer.parseInt(options.get("skip"));
+        hand(command, read(device(options.get("if")), skip, isCut ? count / 2 : count));
+        return ok("");
+      }
+      var bytes = options.containsKey("if") ? new byte[count] : taken(command);
+      write(device(options.get("of")), Integer.parseInt(options.get("seek")), bytes);
+      return ok("");
+    }
+
+    private static void hand(Command command, byte[] bytes) {
+      try {
+        command.streams().sink().write(ByteBuffer.wrap(bytes));
+      } catch (IOException nobodyReadsOn) {
+        return;
+      }
+    }
+
+    private static byte[] taken(Command command) {
+      try (var all = Channels.newInputStream(command.streams().source())) {
+        return all.readAllBytes();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    /// A place on a volume, or none in the margins.
+    private interface Piece {
+      void at(byte[] content, int from, int position);
+    }
+
+    private void forEachSector(List<String> table, int begin, int length, Piece piece) {
+      for (var line : table) {
+        var words = line.split(" ", -1);
+        int first = Integer.parseInt(words[0]) * SECTOR;
+        int end = first + Integer.parseInt(words[1]) * SECTOR;
+        for (int at = Math.max(first, begin); at < Math.min(end, begin + length); at += SECTOR) {
+          if (words[2].equals("linear")) {
+            var content = contents.computeIfAbsent(words[3], _ -> new byte[8 << 20]);
+            piece.at(content, Integer.parseInt(words[4]) * SECTOR + at - first, at - begin);
+          }
+        }
+      }
+    }
+
+    private byte[] read(List<String> table, int begin, int length) {
+      var bytes = new byte[length];
+      forEachSector(
+          table,
+          begin,
+          length,
+          (content, from, position) -> System.arraycopy(content, from, bytes, position, SECTOR));
+      return bytes;
+    }
+
+    private void write(List<String> table, int begin, byte[] bytes) {
+      forEachSector(
+          table,
+          begin,
+          bytes.length,
+          (content, to, position) -> System.arraycopy(bytes, position, content, to, SECTOR));
+    }
+
+    private byte[] sum(List<String> table) {
+      var sum = new RunDigest();
+      sum.add(
+          ByteBuffer.wrap(
+              read(
+                  table,
+                  RunDigest.BEFORE_BYTES,
+                  size(table) - RunDigest.BEFORE_BYTES - RunDigest.BEHIND_BYTES)));
+      return sum.end();
+    }
+  }
+
+  private static byte[] some(int length, int seed) {
+    var bytes = new byte[length];
+    new Random(seed).nextBytes(bytes);
+    return bytes;
+  }
+
+  private static byte[] sumOf(byte[]... pieces) {
+    var sum = new RunDigest();
+    for (var piece : pieces) {
+      sum.add(ByteBuffer.wrap(piece));
+    }
+    return sum.end();
+  }
+
+  private String begin(String name, String base) throws StorageFailure {
+    var change =
+        new Change.BeginCopy(
+            pool.uuid, name, 8 << 20, base, "far-" + name, "far-home", NOW, new TreeSet<>());
+    return lvm.apply(lvm.plan(change), Progress.none()).volumes().stream()
+        .filter(uuid -> !uuid.equals(base))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private void complete(String uuid) throws StorageFailure {
+    lvm.apply(lvm.plan(new Change.CompleteCopy(uuid)), Progress.none());
+  }
+
+  private Volume volume(String uuid) throws StorageFailure {
+    return lvm.outline().volume(uuid).orElseThrow();
+  }
+
+  @Test
+  void partsOfSectorsAreNotRounded() {
+    for (var part : List.of(new Extent(1, 512), new Extent(512, 513))) {
+      assertThatThrownBy(() -> DeviceParts.table("/dev/vg/lv", List.of(part)))
+          .hasMessageContaining("whole sectors");
+    }
+  }
+
+  @Test
+  void partsAreReadAsOneRunAndTheSnapshotIsAsInactiveAsBefore() throws StorageFailure {
+    var content = some(8 << 20, 1);
+    mapper.contents.put("/dev/vg/monday", content);
+    var parts = List.of(new Extent(BLOCK, BLOCK), new Extent(5 * BLOCK, 2 * BLOCK));
+    var expected = new byte[(int) (3 * BLOCK)];
+    System.arraycopy(content, (int) BLOCK, expected, 0, (int) BLOCK);
+    System.arraycopy(content, (int) (5 * BLOCK), expected, (int) BLOCK, (int) (2 * BLOCK));
+    try (var open = lvm.open(monday.uuid, parts, false)) {
+      assertThat(monday.active).isTrue();
+      assertThat(open.sizeBytes()).isEqualTo(3 * BLOCK);
+      assertThat(open.read(SECTOR, 1024).array())
+          .isEqualTo(Arrays.copyOfRange(expected, SECTOR, SECTOR + 1024));
+      assertThat(open.digest()).isEqualTo(sumOf(expected));
+      mapper.isCut = true;
+      assertThatThrownBy(() -> open.read(0, (int) (3 * BLOCK)))
+          .isInstanceOf(CommandFailed.class)
+          .hasMessageContaining("gave 98304 bytes of a volume where 196608");
+    }
+    assertThat(monday.active).isFalse();
+    assertThat(mapper.tables).isEmpty();
+  }
+
+  /// Else udev would take the run for the file system whose beginning it begins with.
+  @Test
+  void beforeAndBehindARunAreZeroes() {
+    assertThat(
+            DeviceParts.table(
+                "/dev/vg/a", List.of(new Extent(0, BLOCK), new Extent(4 * BLOCK, 2 * BLOCK))))
+        .isEqualTo(
+            """
+            0 8192 zero
+            8192 128 linear /dev/vg/a 0
+            8320 256 linear /dev/vg/a 512
+            8576 2048 zero
+            """);
+  }
+
+  @Test
+  void aCopyIsWrittenCompletedAndTheBaseOfTheNext() throws StorageFailure {
+    var first = begin("first", null);
+    assertThat(OwnTags.isArriving(volume(first).tags())).isTrue();
+    var bytes = some((int) (2 * BLOCK), 2);
+    try (var open = lvm.open(first, List.of(new Extent(2 * BLOCK, 2 * BLOCK)), true)) {
+      open.write(0, ByteBuffer.wrap(bytes, 0, (int) BLOCK));
+      open.write(BLOCK, ByteBuffer.wrap(bytes, (int) BLOCK, (int) BLOCK));
+      assertThat(open.digest()).isEqualTo(sumOf(bytes));
+    }
+    complete(first);
+    var copy = volume(first);
+    assertThat(copy.isSnapshot()).isTrue();
+    assertThat(copy.readOnly()).isTrue();
+    assertThat(copy.active()).isFalse();
+    assertThat(copy.origin()).isEqualTo("far-home");
+    assertThat(OwnTags.copiedIn(copy.tags())).contains("far-first");
+    assertThat(OwnTags.createdIn(copy.tags())).contains(NOW);
+    assertThatThrownBy(() -> lvm.open(first, List.of(new Extent(0, BLOCK)), true))
+        .isInstanceOf(Refused.class)
+        .hasMessageContaining("not written to");
+    assertThat(lvm.plan(new Change.CompleteCopy(first)).isEmpty()).isTrue();
+
+    var second = begin("second", first);
+    assertThat(OwnTags.arrivingOnIn(volume(second).tags())).contains("far-first");
+    assertThat(volume(second).origin()).isEqualTo("far-home");
+    assertThatThrownBy(() -> begin("third", second))
+        .isInstanceOf(Refused.class)
+        .hasMessageContaining("incomplete copy");
+    // What is cut short for good can go at once.
+    lvm.apply(lvm.plan(new Change.Purge(second)), Progress.none());
+    assertThat(host.find("second")).isEmpty();
+  }
+
+  @Test
+  void whatIsEmptiedReadsAsZeroesWhateverThePoolDoesWithDiscards() throws StorageFailure {
+    var copy = begin("copy", null);
+    var parts = List.of(new Extent(BLOCK, 2 * BLOCK));
+    for (boolean discards : List.of(true, false)) {
+      mapper.discards = discards;
+      var content = some(8 << 20, 3);
+      mapper.contents.put("/dev/vg/copy", content.clone());
+      try (var open = lvm.open(copy, parts, true)) {
+        open.empty();
+      }
+      Arrays.fill(content, (int) BLOCK, (int) (3 * BLOCK), (byte) 0);
+      assertThat(mapper.contents.get("/dev/vg/copy")).isEqualTo(content);
+    }
+  }
+
+  /// Around what is written, a new block would show what somebody else has deleted.
+  @Test
+  void aPoolThatDoesNotZeroNewBlocksTakesNoCopies() {
+    pool.zeroes = false;
+    assertThatThrownBy(() -> begin("copy", null))
+        .isInstanceOf(Refused.class)
+        .hasMessageContaining("lvchange --zero y vg/pool");
+  }
+
+  /// The device keeps a snapshot in use that nobody can see in use.
+  @Test
+  void whatAKilledProcessLeftIsLetGoOf() throws StorageFailure {
+    var left = lvm.open(monday.uuid, List.of(new Extent(0, BLOCK)), false);
+    assertThat(mapper.tables).hasSize(1);
+    assertThat(system().unfinished(system().outline())).isEmpty();
+    assertThat(mapper.tables).as("somebody reads it").hasSize(1);
+    left.close();
+    mapper.tables.put("lumeo-parts-left", List.of("0 8192 zero"));
+    monday.active = true;
+    new OpenParts(
+            new HostCommands(mapper),
+            folder.resolve("open-parts/here"),
+            new ChangeLocks(folder.resolve("locks/here")),
+            (_, _) -> {})
+        .mark(
+            "lumeo-parts-left",
+            Optional.of(new OpenParts.Inactive(SimulatedHost.GROUP_UUID, monday.uuid)));
+    assertThat(system().unfinished(system().outline())).isEmpty();
+    assertThat(mapper.tables).isEmpty();
+    assertThat(monday.active).isFalse();
+  }
+
+  @Test
+  void whatHasChangedIsToldByThinDelta() throws StorageFailure {
+    var tuesday = host.thin("tuesday", "pool", 2).of("home");
+    mapper.delta =
+        """
+        <superblock uuid="" time="2" transaction="3" data_block_size="128" nr_data_blocks="1000">
+          <diff left="3" right="2">
+            <same begin="0" length="5"/>
+            <left_only begin="5" length="1"/>
+            <different begin="6" length="2"/>
+            <right_only begin="10" length="1"/>
+            <same begin="80" length="10"/>
+            <same begin="90" length="37"/>
+            <different begin="127" length="9"/>
+          </diff>
+        </superblock>
+        """;
+    assertThat(lvm.delta(tuesday.uuid, monday.uuid))
+        .isEqualTo(
+            new Delta(
+                List.of(new Extent(5 * BLOCK, 3 * BLOCK), new Extent(127 * BLOCK, BLOCK)),
+                List.of(new Extent(10 * BLOCK, BLOCK))));
+    assertThat(lvm.delta(tuesday.uuid, null).written())
+        .as("all that it has")
+        .startsWith(new Extent(0, 8 * BLOCK));
+    // What was there when the volume was larger once is seen again, and was not in the base.
+    monday.extents = 1;
+    assertThat(lvm.delta(tuesday.uuid, monday.uuid).written())
+        .as("what lies behind the end of the base")
+        .isEqualTo(List.of(new Extent(5 * BLOCK, 3 * BLOCK), new Extent(80 * BLOCK, 48 * BLOCK)));
+    mapper.delta = "thin_delta: unknown option";
+    assertThatThrownBy(() -> lvm.delta(tuesday.uuid, monday.uuid))
+        .isInstanceOf(CommandFailed.class)
+        .hasMessageContaining("thin-provisioning-tools");
+  }
+
+  /// Of a database a night's changes can be millions of runs.
+  @Test
+  void whatHasChangedInTooManyPlacesIsToldMoreRoughly() throws StorageFailure {
+    long runs = ThinDeltaParser.MOST_PARTS + 9L;
+    var answer = new ThinDeltaParser(Long.MAX_VALUE);
+    answer.write(UTF_8.encode("<superblock data_block_size=\"128\">"));
+    for (long i = 0; i < runs; i++) {
+      answer.write(
+          UTF_8.encode(
+              "<different begin=\"%d\" length=\"1\"/>%n<right_only begin=\"%d\" length=\"1\"/>"
+                  .formatted(i < 4 ? 2 * i : 4 * i, 4 * i + 2)));
+    }
+    answer.write(UTF_8.encode("</superblock>"));
+    var delta = answer.delta();
+    assertThat(delta.written()).hasSizeLessThan(ThinDeltaParser.MOST_PARTS);
+    assertThat(delta.written().getFirst().offset()).isZero();
+    assertThat(delta.written().getLast().end()).isEqualTo((4 * runs - 3) * BLOCK);
+    assertThat(delta.emptied()).as("nothing else is emptied").hasSize((int) runs);
+  }
+
+  @Test
+  void whatIsNotThinIsNotCarried() {
+    host.thick("root", 2);
+    var classic = host.classic("root-snap", "root", 2);
+    assertThatThrownBy(() -> lvm.delta(classic.uuid, null))
+        .isInstanceOf(Unsupported.class)
+        .hasMessageContaining("is not thin");
+    var outside = host.thin("outside", "pool", 2).of("root");
+    assertThatThrownBy(() -> lvm.delta(outside.uuid, null))
+        .isInstanceOf(Unsupported.class)
+        .hasMessageContaining("outside its pool");
+    host.thin("later", "pool", 2).of("outside");
+    assertThatThrownBy(() -> lvm.delta(host.find("later").orElseThrow().uuid, null))
+        .as("the snapshot of such a volume shows it too")
+        .isInstanceOf(Unsupported.class)
+        .hasMessageContaining("what lies on vg/root outside its pool");
+    var other = host.pool("other", 10);
+    var there = host.thin("there", other.name, 2);
+    assertThatThrownBy(() -> lvm.delta(there.uuid, monday.uuid))
+        .isInstanceOf(Refused.class)
+        .hasMessageContaining("not in one pool");
+  }
+}

@@ -1,0 +1,32 @@
+package io.lumeo.lvm.transfer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.storage.content.Extent;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Test;
+
+class ThinDumpParserTest {
+  @Test
+  void onlyMappingsOlderThanTheDeviceAreInherited() {
+    var parser = new ThinDumpParser();
+
+    parser.write(
+        StandardCharsets.US_ASCII.encode(
+            """
+            <superblock uuid="" time="9" transaction="4" data_block_size="128" nr_data_blocks="0">
+              <def name="7"><single_mapping origin_block="9" data_block="1" time="0"/></def>
+              <device dev_id="2" mapped_blocks="6" transaction="1" creation_time="5" snap_time="8">
+                <range_mapping origin_begin="0" data_begin="10" length="2" time="0"/>
+                <single_mapping origin_block="2" data_block="40" time="4"/>
+                <single_mapping origin_block="3" data_block="41" time="5"/>
+                <single_mapping origin_block="4" data_block="14" time="0"/>
+                <ref name="7"/>
+              </device>
+            </superblock>
+            """));
+
+    assertThat(parser.inherited())
+        .containsExactly(new Extent(0, 3 << 16), new Extent(4 << 16, 1 << 16));
+  }
+}

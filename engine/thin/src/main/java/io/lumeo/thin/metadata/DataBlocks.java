@@ -1,0 +1,27 @@
+package io.lumeo.thin.metadata;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
+
+/// The rules for the size of a data block and the arithmetic on it.
+public final class DataBlocks {
+  static final int MIN_SECTORS = 128;
+  public static final int MAX_SECTORS = 2_097_152;
+
+  private DataBlocks() {}
+
+  public static boolean isValidSectors(long sectors) {
+    return sectors >= MIN_SECTORS && sectors <= MAX_SECTORS && sectors % MIN_SECTORS == 0;
+  }
+
+  /// @throws StorageException.InvalidArgument unless 64 KiB to 1 GiB in steps of 64 KiB
+  public static int sectorsOf(long dataBlockBytes) throws StorageException {
+    long sectors = dataBlockBytes / BlockDevice.SECTOR_BYTES;
+    if (dataBlockBytes % BlockDevice.SECTOR_BYTES != 0 || !isValidSectors(sectors)) {
+      throw new StorageException.InvalidArgument(
+          "a data block of %d bytes is not possible; choose 64 KiB to 1 GiB in steps of 64 KiB"
+              .formatted(dataBlockBytes));
+    }
+    return (int) sectors;
+  }
+}

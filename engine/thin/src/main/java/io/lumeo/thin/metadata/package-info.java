@@ -1,0 +1,2 @@
+/// The metadata of a pool in the dm-thin on-disk format.
+package io.lumeo.thin.metadata;

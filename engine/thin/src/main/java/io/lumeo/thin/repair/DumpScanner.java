@@ -1,0 +1,183 @@
+package io.lumeo.thin.repair;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.thin.Pool;
+import io.lumeo.thin.Progress;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HashMap;
+import java.util.Map;
+
+/// Reads as much of XML as dumps use: tags with attributes, comments and a declaration. There are
+/// no entities, so a dump cannot make it read anything else.
+final class DumpScanner {
+  private static final int MAX_WORD_CHARS = 256;
+  private static final int MAX_ATTRIBUTES = 16;
+  private static final int END = -1;
+
+  private final InputStream in;
+  private final long sizeBytes;
+  private final Progress progress;
+  private final byte[] buffer = new byte[64 << 10];
+  private final Map<String, String> attributes = new HashMap<>();
+  private int position;
+  private int limit;
+  private long readBytes;
+  private long line = 1;
+  private String tag = "";
+  private boolean closesItself;
+
+  /// @param sizeBytes of the dump, for the progress; 0 if it is not known
+  DumpScanner(InputStream in, long sizeBytes, Progress progress) {
+    this.in = in;
+    this.sizeBytes = sizeBytes;
+    this.progress = progress;
+  }
+
+  /// The name of the next tag: `device` or `/device`; `<device/>` is both in turn.
+  String next() throws IOException {
+    attributes.clear();
+    if (closesItself) {
+      closesItself = false;
+      return "/" + tag;
+    }
+    expect('<');
+    while (peek() == '?' || peek() == '!') {
+      skipPast(take() == '?' ? "?>" : "-->");
+      expect('<');
+    }
+    tag = accept('/') ? "/" + name() : name();
+    while (skipSpace() != '/' && peek() != '>') {
+      readAttribute();
+    }
+    closesItself = accept('/');
+    expect('>');
+    return tag;
+  }
+
+  void requireNext(String wanted) throws IOException {
+    var found = next();
+    if (!found.equals(wanted)) {
+      throw mistake("<%s> stands where <%s> belongs".formatted(found, wanted));
+    }
+  }
+
+  void requireEnd() throws IOException {
+    if (skipSpace() != END) {
+      throw mistake("something follows its end");
+    }
+  }
+
+  boolean has(String attribute) {
+    return attributes.containsKey(attribute);
+  }
+
+  String text(String attribute) throws StorageException {
+    var value = attributes.get(attribute);
+    if (value == null) {
+      throw mistake("<%s> has no %s".formatted(tag, attribute));
+    }
+    return value;
+  }
+
+  /// An attribute from 0 to `max`, both without a sign.
+  long number(String attribute, long max) throws StorageException {
+    try {
+      long value = Long.parseUnsignedLong(text(attribute));
+      if (Long.compareUnsigned(value, max) <= 0) {
+        return value;
+      }
+    } catch (NumberFormatException _) {
+      // told as one that is too large is
+    }
+    throw mistake(
+        "%s is not a number from 0 to %s".formatted(attribute, Long.toUnsignedString(max)));
+  }
+
+  StorageException mistake(String what) {
+    return new StorageException.InvalidArgument(
+        "line %d of the dump: %s".formatted(line, what),
+        RemedyAction.DUMP_POOL
+            .of()
+            .withInstruction(
+                "give a whole dump of this pool, as '{command}' or thin_dump writes it"));
+  }
+
+  private void readAttribute() throws IOException {
+    var name = name();
+    expect('=');
+    char quote = skipSpace() == '\'' ? '\'' : '"';
+    expect(quote);
+    var value = new StringBuilder();
+    while (peek() != quote && value.length() < MAX_WORD_CHARS) {
+      value.append(take());
+    }
+    expect(quote);
+    if (attributes.put(name, value.toString()) != null || attributes.size() > MAX_ATTRIBUTES) {
+      throw mistake("%s is one attribute too many".formatted(name));
+    }
+  }
+
+  private String name() throws IOException {
+    var name = new StringBuilder();
+    for (int c = peek();
+        (c == '_' || (c >= 'a' && c <= 'z')) && name.length() < MAX_WORD_CHARS;
+        c = peek()) {
+      name.append(take());
+    }
+    return name.toString();
+  }
+
+  private void skipPast(String end) throws IOException {
+    var last = " ".repeat(end.length());
+    while (!last.equals(end)) {
+      last = last.substring(1) + take();
+    }
+  }
+
+  private void expect(char wanted) throws IOException {
+    skipSpace();
+    if (take() != wanted) {
+      throw mistake("'%c' is missing".formatted(wanted));
+    }
+  }
+
+  private boolean accept(char wanted) throws IOException {
+    boolean found = peek() == wanted;
+    if (found) {
+      take();
+    }
+    return found;
+  }
+
+  /// Returns what comes behind it.
+  private int skipSpace() throws IOException {
+    while (Character.isWhitespace(peek())) {
+      take();
+    }
+    return peek();
+  }
+
+  private char take() throws IOException {
+    int c = peek();
+    if (c == END) {
+      throw mistake("it was cut short");
+    }
+    position++;
+    if (c == '\n') {
+      line++;
+    }
+    return (char) c;
+  }
+
+  private int peek() throws IOException {
+    if (position == limit) {
+      Pool.stopIfAsked(progress, readBytes, sizeBytes, "restoring the metadata");
+      position = 0;
+      limit = in.readNBytes(buffer, 0, buffer.length);
+      readBytes += limit;
+    }
+    return limit == 0 ? END : Byte.toUnsignedInt(buffer[position]);
+  }
+}

@@ -1,0 +1,116 @@
+package io.lumeo.thin.repair;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.persistentdata.NodeReader;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.concurrent.ForkJoinTask;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the mapping trees of metadata that nobody writes to, for check, dump and repair. The
+/// children of a node are read together, half of them by a second thread. For one calling thread.
+final class MappingReader {
+  /// Fewer nodes are read sooner than another thread wakes up.
+  private static final int MIN_NODES_TO_SHARE = 32;
+
+  private final Lane own;
+  private final Lane other;
+
+  MappingReader(BlockDevice device, long metadataBlocks) {
+    own = new Lane(new NodeReader(device, metadataBlocks));
+    other = new Lane(new NodeReader(device, metadataBlocks));
+  }
+
+  /// A node, verified for its place.
+  ///
+  /// @param readAhead what [#children] gave for it, if anything
+  /// @throws IOException if it cannot be read, is damaged, or does not belong there
+  MappingNode read(long block, MappingNode.Place place, @Nullable MappingNode readAhead)
+      throws IOException {
+    var node = readAhead == null ? own.read(block, 1) : readAhead;
+    place.require(node);
+    return node;
+  }
+
+  /// Reads ahead the children of an internal node; null for those not wanted or not readable.
+  @Nullable MappingNode[] children(MappingNode parent, LongPredicate wanted) {
+    var indexes = new int[parent.entryCount];
+    int count = 0;
+    for (int i = 0; i < indexes.length; i++) {
+      if (wanted.test(parent.values[i])) {
+        indexes[count++] = i;
+      }
+    }
+    @Nullable MappingNode[] children = new MappingNode[parent.entryCount];
+    if (count < MIN_NODES_TO_SHARE) {
+      own.read(parent.values, Arrays.copyOf(indexes, count), children);
+    } else {
+      var half = Arrays.copyOfRange(indexes, count / 2, count);
+      var task = ForkJoinTask.adapt(() -> other.read(parent.values, half, children)).fork();
+      own.read(parent.values, Arrays.copyOf(indexes, count / 2), children);
+      task.join();
+    }
+    return children;
+  }
+
+  /// What one thread reads with.
+  private static final class Lane {
+    private final NodeReader reader;
+    private final int[] lengths = new int[NodeReader.MAX_ENTRIES];
+
+    Lane(NodeReader reader) {
+      this.reader = reader;
+    }
+
+    void read(long[] blocks, int[] indexes, @Nullable MappingNode[] nodes) {
+      int neighboursEnd = 0;
+      for (int i = 0; i < indexes.length; i++) {
+        long block = blocks[indexes[i]];
+        while (neighboursEnd < indexes.length
+            && blocks[indexes[neighboursEnd]] == block + neighboursEnd - i) {
+          neighboursEnd++;
+        }
+        try {
+          nodes[indexes[i]] = read(block, neighboursEnd - i);
+        } catch (IOException _) {
+          // It stays null, so it is read again in its turn, and that says what is wrong.
+        }
+      }
+    }
+
+    MappingNode read(long block, int neighbours) throws IOException {
+      var node = reader.read(block, neighbours);
+      int count = node.entryCount();
+      if (node.isLeaf()) {
+        count = joinRuns(reader.keys(), reader.values(), lengths, count);
+      } else {
+        Arrays.fill(lengths, 1);
+      }
+      return new MappingNode(
+          node,
+          Arrays.copyOf(reader.keys(), count),
+          Arrays.copyOf(reader.values(), count),
+          Arrays.copyOf(lengths, count));
+    }
+
+    /// Turns `count` mappings into runs, in place; returns how many there are.
+    private static int joinRuns(long[] keys, long[] values, int[] lengths, int count) {
+      int runs = 0;
+      for (int i = 0; i < count; runs++) {
+        int begin = i;
+        long key = keys[i];
+        long value = values[i];
+        keys[runs] = key;
+        values[runs] = value;
+        do {
+          i++;
+          key++;
+          value += MappingNode.STEP;
+        } while (i < count && values[i] == value && keys[i] == key);
+        lengths[runs] = i - begin;
+      }
+      return runs;
+    }
+  }
+}

@@ -1,0 +1,183 @@
+package io.lumeo.thin.repair;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.thin.DeviceDetails;
+import io.lumeo.thin.Pool;
+import io.lumeo.thin.Progress;
+import io.lumeo.thin.metadata.Mapping;
+import io.lumeo.thin.metadata.PoolMetadata;
+import io.lumeo.thin.metadata.Superblock;
+import io.lumeo.thin.repair.MappingNode.Place;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Writes a pool's metadata as the XML of `thin_dump`, with the mappings of every device spelled
+/// out, so that `thin_restore` of any version takes it. It needs no space maps.
+final class MetadataDump {
+  // There may be millions of these lines, so they are put together as bytes.
+  private static final byte[] SINGLE = ascii("    <single_mapping origin_block=\"");
+  private static final byte[] DATA_BLOCK = ascii("\" data_block=\"");
+  private static final byte[] RANGE = ascii("    <range_mapping origin_begin=\"");
+  private static final byte[] DATA_BEGIN = ascii("\" data_begin=\"");
+  private static final byte[] LENGTH = ascii("\" length=\"");
+  private static final byte[] TIME = ascii("\" time=\"");
+  private static final byte[] END = ascii("\"/>\n");
+
+  private static final int BUFFER_BYTES = 64 << 10;
+  private static final int MAX_DIGITS = 20;
+
+  private final BlockDevice device;
+  private final MappingReader reader;
+  private final OutputStream out;
+  private final Progress progress;
+  private final byte[] buffer = new byte[BUFFER_BYTES];
+  private int buffered;
+  private long mappings;
+  private long written;
+
+  /// The run that the next leaf may continue.
+  private long origin;
+
+  private long mapping;
+  private long length;
+
+  MetadataDump(BlockDevice device, OutputStream out, Progress progress) {
+    this.device = device;
+    this.reader = new MappingReader(device, PoolMetadata.usableBlocks(device));
+    this.out = out;
+    this.progress = progress;
+  }
+
+  void run() throws IOException {
+    var superblock = PoolMetadata.readSuperblock(device, false);
+    var trees = new DeviceTrees(device, PoolMetadata.usableBlocks(device));
+    var devices = trees.details(superblock.detailsRoot()).requireWhole();
+    var roots = trees.roots(superblock.mappingRoot()).requireWhole();
+    if (!roots.keySet().equals(devices.keySet())) {
+      throw new StorageException.Damaged(
+          "the thin devices that have details are not those that have mappings",
+          RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
+    }
+    for (var details : devices.values()) {
+      mappings += details.mappedBlocks();
+    }
+    begin(superblock);
+    for (var details : devices.values()) {
+      begin(details);
+      dump(Objects.requireNonNull(roots.get(details.id())), Place.ROOT, null);
+      endRun();
+      put(ascii("  </device>\n"));
+    }
+    put(ascii("</superblock>\n"));
+    out.write(buffer, 0, buffered);
+    out.flush();
+    progress.update(mappings, mappings);
+  }
+
+  private void begin(Superblock superblock) throws IOException {
+    put(ascii("<superblock uuid=\"\""));
+    attribute("time", Integer.toUnsignedLong(superblock.snapshotTime()));
+    attribute("transaction", superblock.transactionId());
+    if (superblock.needsCheck()) {
+      attribute("flags", Superblock.NEEDS_CHECK);
+    }
+    attribute("version", Superblock.VERSION);
+    attribute("data_block_size", superblock.dataBlockSectors());
+    attribute("nr_data_blocks", superblock.dataMap().blockCount());
+    if (superblock.heldRoot() != 0) {
+      attribute("metadata_snap", superblock.heldRoot());
+    }
+    put(ascii(">\n"));
+  }
+
+  private void begin(DeviceDetails details) throws IOException {
+    put(ascii("  <device"));
+    attribute("dev_id", details.id().value());
+    attribute("mapped_blocks", details.mappedBlocks());
+    attribute("transaction", details.transactionId());
+    attribute("creation_time", Integer.toUnsignedLong(details.creationTime()));
+    attribute("snap_time", Integer.toUnsignedLong(details.snapshotTime()));
+    put(ascii(">\n"));
+  }
+
+  private void attribute(String name, long value) throws IOException {
+    put(ascii(" " + name + "=\"" + Long.toUnsignedString(value) + "\""));
+  }
+
+  private void dump(long block, Place place, @Nullable MappingNode readAhead) throws IOException {
+    Pool.stopIfAsked(progress, written, Math.max(written, mappings), "dumping the metadata");
+    var node = reader.read(block, place, readAhead);
+    if (node.isLeaf) {
+      addRuns(node);
+      return;
+    }
+    var children = reader.children(node, _ -> true);
+    for (int i = 0; i < children.length; i++) {
+      dump(node.values[i], place.child(node, i), children[i]);
+    }
+  }
+
+  private void addRuns(MappingNode leaf) throws IOException {
+    for (int i = 0; i < leaf.keys.length; i++) {
+      if (leaf.keys[i] != origin + length
+          || leaf.values[i] != mapping + length * MappingNode.STEP) {
+        endRun();
+        origin = leaf.keys[i];
+        mapping = leaf.values[i];
+      }
+      length += leaf.lengths[i];
+    }
+    written += leaf.entryCount;
+  }
+
+  private void endRun() throws IOException {
+    if (length == 0) {
+      return;
+    }
+    put(length == 1 ? SINGLE : RANGE, origin);
+    put(length == 1 ? DATA_BLOCK : DATA_BEGIN, Mapping.dataBlock(mapping));
+    if (length > 1) {
+      put(LENGTH, length);
+    }
+    put(TIME, Mapping.time(mapping));
+    put(END);
+    length = 0;
+  }
+
+  private void put(byte[] text, long number) throws IOException {
+    put(text);
+    if (number > Integer.MAX_VALUE) {
+      put(ascii(Long.toString(number)));
+      return;
+    }
+    buffered++;
+    for (long power = 10; power <= number; power *= 10) {
+      buffered++;
+    }
+    int at = buffered;
+    long rest = number;
+    do {
+      buffer[--at] = (byte) ('0' + rest % 10);
+      rest /= 10;
+    } while (rest > 0);
+  }
+
+  /// Leaves room for a number.
+  private void put(byte[] text) throws IOException {
+    if (buffered + text.length + MAX_DIGITS > buffer.length) {
+      out.write(buffer, 0, buffered);
+      buffered = 0;
+    }
+    System.arraycopy(text, 0, buffer, buffered, text.length);
+    buffered += text.length;
+  }
+
+  private static byte[] ascii(String text) {
+    return text.getBytes(StandardCharsets.US_ASCII);
+  }
+}

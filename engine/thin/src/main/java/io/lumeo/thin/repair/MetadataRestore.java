@@ -1,0 +1,152 @@
+package io.lumeo.thin.repair;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.persistentdata.BTreeLoader;
+import io.lumeo.thin.DeviceDetails;
+import io.lumeo.thin.ThinId;
+import io.lumeo.thin.metadata.DataBlocks;
+import io.lumeo.thin.metadata.Mapping;
+import io.lumeo.thin.metadata.Superblock;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// Makes metadata of a dump: ours, or that of any `thin_dump`, with `<def>` and `<ref>` or without.
+/// Neither the needs-check flag nor a metadata snapshot is restored.
+final class MetadataRestore {
+  private static final long ANY = -1;
+
+  private final DumpScanner dump;
+  private final int time;
+  private final long transactionId;
+  private final int dataBlockSectors;
+  private final long dataBlocks;
+  private final Map<String, List<BTreeLoader.Node>> definitions = new HashMap<>();
+  private final Map<ThinId, DeviceDetails> devices = new TreeMap<>();
+
+  /// The lowest virtual block that may come next.
+  private long nextBlock;
+
+  /// Reads the first tag.
+  ///
+  /// @param dataBytes the size of the data device
+  MetadataRestore(DumpScanner dump, long dataBytes) throws IOException {
+    this.dump = dump;
+    dump.requireNext("superblock");
+    if (dump.has("version")) {
+      dump.number("version", Superblock.VERSION);
+    }
+    time = (int) dump.number("time", Mapping.MAX_TIME);
+    transactionId = dump.number("transaction", ANY);
+    dataBlockSectors = (int) dump.number("data_block_size", DataBlocks.MAX_SECTORS);
+    if (!DataBlocks.isValidSectors(dataBlockSectors)) {
+      throw dump.mistake("no data block has %d sectors".formatted(dataBlockSectors));
+    }
+    long room = dataBytes / dataBlockBytes();
+    long claimed = dump.number("nr_data_blocks", Long.MAX_VALUE);
+    if (claimed > room) {
+      throw dump.mistake(
+          "it has %d data blocks, and the data device only %d".formatted(claimed, room));
+    }
+    dataBlocks = claimed == 0 ? room : claimed; // a metadata snapshot does not know how many
+  }
+
+  long dataBlockBytes() {
+    return (long) dataBlockSectors * BlockDevice.SECTOR_BYTES;
+  }
+
+  /// Reads the rest and writes the metadata. Returns the devices that it has.
+  Map<ThinId, DeviceDetails> writeTo(BlockDevice target) throws IOException {
+    var builder = new MetadataBuilder(target, dataBlockSectors, dataBlocks);
+    for (var tag = dump.next(); !tag.equals("/superblock"); tag = dump.next()) {
+      switch (tag) {
+        case "def" -> readDefinition(builder);
+        case "device" -> readDevice(builder);
+        default -> throw misplaced(tag);
+      }
+    }
+    dump.requireEnd();
+    builder.finish(devices.values(), time, transactionId);
+    return devices;
+  }
+
+  private void readDefinition(MetadataBuilder builder) throws IOException {
+    var name = dump.text("name");
+    if (definitions.containsKey(name)) {
+      throw dump.mistake("there is a <def> of this name already");
+    }
+    definitions.put(name, readMappings(builder, "/def").finish());
+  }
+
+  private void readDevice(MetadataBuilder builder) throws IOException {
+    var id = ThinId.of(dump.number("dev_id", ThinId.MAX));
+    var details =
+        new DeviceDetails(
+            id,
+            dump.number("mapped_blocks", Long.MAX_VALUE),
+            dump.number("transaction", ANY),
+            (int) dump.number("creation_time", time),
+            (int) dump.number("snap_time", time));
+    if (devices.put(id, details) != null) {
+      throw dump.mistake("there is a device %s already".formatted(id));
+    }
+    long mapped = builder.addDevice(id, readMappings(builder, "/device"));
+    if (mapped != details.mappedBlocks()) {
+      throw dump.mistake(
+          "device %s maps %d blocks, and its mapped_blocks says %d"
+              .formatted(id, mapped, details.mappedBlocks()));
+    }
+  }
+
+  private BTreeLoader.Level readMappings(MetadataBuilder builder, String end) throws IOException {
+    var leaves = builder.leaves();
+    nextBlock = 0;
+    for (var tag = dump.next(); !tag.equals(end); tag = dump.next()) {
+      switch (tag) {
+        case "single_mapping" -> readRun(builder, leaves, "origin_block", "data_block", 1);
+        case "range_mapping" ->
+            readRun(
+                builder, leaves, "origin_begin", "data_begin", dump.number("length", dataBlocks));
+        case "ref" -> readReference(leaves);
+        default -> throw misplaced(tag);
+      }
+      dump.requireNext("/" + tag);
+    }
+    return leaves;
+  }
+
+  private void readRun(
+      MetadataBuilder builder, BTreeLoader.Level leaves, String origin, String data, long length)
+      throws IOException {
+    long virtualBlock = dump.number(origin, Long.MAX_VALUE - length);
+    long mapping =
+        Mapping.pack(dump.number(data, dataBlocks - length), (int) dump.number("time", time));
+    advance(virtualBlock, virtualBlock + length);
+    builder.map(leaves, virtualBlock, mapping, length);
+  }
+
+  private void readReference(BTreeLoader.Level leaves) throws IOException {
+    var shared = definitions.get(dump.text("name"));
+    if (shared == null) {
+      throw dump.mistake("no <def> of this name came before");
+    }
+    for (var leaf : shared) {
+      advance(leaf.firstKey(), leaf.lastKey() + 1);
+      leaves.add(leaf);
+    }
+  }
+
+  private void advance(long begin, long end) throws StorageException {
+    if (begin < nextBlock) {
+      throw dump.mistake("virtual block %d comes after %d".formatted(begin, nextBlock - 1));
+    }
+    nextBlock = end;
+  }
+
+  private StorageException misplaced(String tag) {
+    return dump.mistake("<%s> does not belong here".formatted(tag));
+  }
+}

@@ -1,0 +1,64 @@
+package io.lumeo.thin.volume;
+
+import io.lumeo.block.FileDevice;
+import io.lumeo.block.StorageException;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/// The files and devices outside the pool that answer reads of holes, each opened once, when it is
+/// first needed. Not thread-safe: [Volumes] holds its lock.
+final class ExternalOrigins implements Closeable {
+  private final Map<String, FileDevice> opened = new HashMap<>();
+
+  /// Fails if there is no such file or device, or it cannot be read.
+  static void check(String path) throws IOException {
+    FileDevice.open(pathOf(path), FileDevice.Access.READ_ONLY).close();
+  }
+
+  private static Path pathOf(String text) throws StorageException {
+    try {
+      return Path.of(text);
+    } catch (InvalidPathException e) {
+      throw new StorageException.InvalidArgument(
+          "'%s' is not the path of a file: %s"
+              .formatted(VolumeRules.printable(text), e.getReason()));
+    }
+  }
+
+  /// @param foreignOwner the other user who can write the catalogue, if there is one: that user
+  ///   could name any file there, and have it copied into the pool with the caller's rights
+  FileDevice open(String path, Optional<String> foreignOwner) throws IOException {
+    if (foreignOwner.isPresent()) {
+      throw new StorageException.Denied(
+          "the external origin %s is not opened, since the pool belongs to user %s; run this as that user"
+              .formatted(VolumeRules.printable(path), foreignOwner.get()));
+    }
+    var known = opened.get(path);
+    if (known != null) {
+      return known;
+    }
+    var device = FileDevice.open(Path.of(path), FileDevice.Access.READ_ONLY);
+    opened.put(path, device);
+    return device;
+  }
+
+  void close(String path) throws IOException {
+    var device = opened.remove(path);
+    if (device != null) {
+      device.close();
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (var origin : opened.values()) {
+      origin.close();
+    }
+    opened.clear();
+  }
+}

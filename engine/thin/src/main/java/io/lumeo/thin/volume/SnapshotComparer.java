@@ -1,0 +1,54 @@
+package io.lumeo.thin.volume;
+
+import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.StorageException;
+import java.io.IOException;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Lists the ranges in which a snapshot differs from another, or from its own state at creation.
+/// Thread-safe.
+final class SnapshotComparer {
+  private final VolumeRegistry registry;
+
+  SnapshotComparer(VolumeRegistry registry) {
+    this.registry = registry;
+  }
+
+  void changes(String snapshot, @Nullable String since, long begin, ExtentVisitor visitor)
+      throws IOException {
+    var newer = unchanging(snapshot);
+    if (since == null) {
+      try (var device = registry.open(newer.id())) {
+        device.changes(null, begin, visitor);
+      }
+      return;
+    }
+    var older = unchanging(since);
+    if (!Objects.equals(newer.externalOrigin(), older.externalOrigin())) {
+      throw new StorageException.InvalidArgument(
+          "'%s' and '%s' have different external origins, of which nobody knows where they differ; ask for all that '%s' holds"
+              .formatted(snapshot, since, snapshot));
+    }
+    try (var device = registry.open(newer.id());
+        var other = registry.open(older.id())) {
+      device.changes(other, begin, visitor);
+    }
+  }
+
+  void inherited(String snapshot, ExtentVisitor visitor) throws IOException {
+    try (var device = registry.open(unchanging(snapshot).id())) {
+      device.inherited(visitor);
+    }
+  }
+
+  private Volume unchanging(String name) throws StorageException {
+    var volume = registry.get(name);
+    if (!volume.isSnapshot()) {
+      throw new StorageException.InvalidArgument(
+          "'%s' is no snapshot, and may change while it is compared; take a snapshot of it"
+              .formatted(name));
+    }
+    return volume;
+  }
+}

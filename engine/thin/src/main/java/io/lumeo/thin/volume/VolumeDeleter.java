@@ -1,0 +1,99 @@
+package io.lumeo.thin.volume;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.thin.Pool;
+import io.lumeo.thin.Progress;
+import io.lumeo.thin.ThinDevice;
+import io.lumeo.thin.ThinId;
+import java.io.IOException;
+
+/// Deletes volumes. A large one loses its name at once and is unmapped in steps, outside the
+/// registry's lock. Thread-safe.
+final class VolumeDeleter {
+  private static final System.Logger LOG = System.getLogger(VolumeDeleter.class.getName());
+
+  private final Pool pool;
+  private final Catalogue catalogue;
+  private final VolumeRegistry registry;
+
+  VolumeDeleter(Pool pool, Catalogue catalogue, VolumeRegistry registry) {
+    this.pool = pool;
+    this.catalogue = catalogue;
+    this.registry = registry;
+  }
+
+  void delete(ThinId id, Progress progress) throws IOException {
+    if (!deleteAtOnce(id, progress)) {
+      giveBack(id, progress);
+    }
+  }
+
+  /// Deletes what one change can. Of what is larger, only the name is gone on return, durably.
+  private boolean deleteAtOnce(ThinId id, Progress progress) throws IOException {
+    try (var _ = registry.lock()) {
+      var volume = registry.known(id);
+      Pool.stopIfAsked(progress, 0, 1, "deleting " + volume.name());
+      registry.requireWritable();
+      requireDeletable(volume);
+      if (isLarge(id)) {
+        catalogue.beginDeletion(registry.entry(volume));
+        registry.names().unname(id);
+        return false;
+      }
+      pool.delete(id);
+      pool.commit();
+      registry.forget(id);
+      progress.update(1, 1);
+      return true;
+    }
+  }
+
+  void requireDeletable(Volume volume) throws IOException {
+    try {
+      pool.requireDeletable(volume.id());
+    } catch (StorageException.Busy e) {
+      var busy =
+          new StorageException.Busy(
+              "'%s' is open; close what uses it and try again".formatted(volume.name()));
+      busy.initCause(e);
+      throw busy;
+    }
+  }
+
+  /// Whether others would wait noticeably for all of it to be given back in one change.
+  boolean isLarge(ThinId id) throws IOException {
+    return pool.details(id).mappedBlocks() > ThinDevice.UNMAP_STEP_BLOCKS;
+  }
+
+  void giveBack(Progress progress) {
+    for (var id = registry.pollDeletion(); id != null; id = registry.pollDeletion()) {
+      if (!giveBack(id, progress)) {
+        return;
+      }
+    }
+  }
+
+  /// Returns false when something is left for later.
+  private boolean giveBack(ThinId id, Progress progress) {
+    try {
+      if (pool.deleteInSteps(id, progress)) {
+        pool.commit();
+        registry.forgetDeleted(id);
+        return true;
+      }
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "what a deleted volume held is not given back yet: {0}",
+          e.getMessage());
+    }
+    try (var _ = registry.lock()) {
+      boolean isLeft =
+          registry.names().isNameless(id); // else it is gone, and its number may be another's
+      if (isLeft) {
+        registry.queueDeletion(id);
+      }
+      return !isLeft;
+    }
+  }
+}

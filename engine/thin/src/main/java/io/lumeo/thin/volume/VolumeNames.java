@@ -1,0 +1,100 @@
+package io.lumeo.thin.volume;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.thin.ThinId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Which thin device has which name, and which ids are free. Every device of the pool has a name
+/// here, but those that are being deleted. Not thread-safe: callers hold the lock of
+/// [VolumeRegistry].
+final class VolumeNames {
+  private final Map<String, ThinId> ids = new HashMap<>();
+  private final Map<ThinId, String> names = new HashMap<>();
+  private final Set<ThinId> nameless = new HashSet<>();
+  private int nextId;
+
+  void bind(String name, ThinId id) {
+    ids.put(name, id);
+    names.put(id, name);
+  }
+
+  /// Takes the name away; the id stays in use.
+  void unname(ThinId id) {
+    unbind(id);
+    nameless.add(id);
+  }
+
+  /// Whether it is in use without a name.
+  boolean isNameless(ThinId id) {
+    return nameless.contains(id);
+  }
+
+  void unbind(ThinId id) {
+    nameless.remove(id);
+    var name = names.remove(id);
+    if (name != null) {
+      ids.remove(name);
+    }
+  }
+
+  boolean contains(String name) {
+    return ids.containsKey(name);
+  }
+
+  boolean contains(ThinId id) {
+    return names.containsKey(id);
+  }
+
+  ThinId id(String name) throws StorageException {
+    var id = ids.get(name);
+    if (id == null) {
+      throw new StorageException.NotFound(
+          "there is no volume or snapshot '%s'".formatted(VolumeRules.printable(name)),
+          RemedyAction.LIST_VOLUMES.of().withInstruction("'{command}' shows what there is"));
+    }
+    return id;
+  }
+
+  @Nullable String name(ThinId id) {
+    return names.get(id);
+  }
+
+  /// All ids, ascending.
+  List<ThinId> ids() {
+    var all = new ArrayList<>(names.keySet());
+    all.sort(null);
+    return all;
+  }
+
+  /// An id is in use, or was.
+  void used(ThinId id) {
+    nextId = Math.max(nextId, id.value() + 1);
+  }
+
+  /// Ids that are free: the next ones never used, or, when those are used up, the lowest free ones.
+  List<ThinId> newIds(int count) throws StorageException {
+    var free = new ArrayList<ThinId>(count);
+    while (free.size() < count && nextId <= ThinId.MAX) {
+      free.add(new ThinId(nextId++));
+    }
+    for (int value = 0; free.size() < count && value <= ThinId.MAX; value++) {
+      var id = new ThinId(value);
+      if (!names.containsKey(id) && !nameless.contains(id) && !free.contains(id)) {
+        free.add(id);
+      }
+    }
+    if (free.size() < count) {
+      throw new StorageException.OutOfSpace(
+          "the pool has %d devices and no ids for %d more; delete some"
+              .formatted(names.size(), count));
+    }
+    return free;
+  }
+}

@@ -1,0 +1,377 @@
+package io.lumeo.thin.volume;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.thin.DeviceDetails;
+import io.lumeo.thin.Pool;
+import io.lumeo.thin.PoolMode;
+import io.lumeo.thin.ThinDevice;
+import io.lumeo.thin.ThinId;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps the names and catalog entries of a pool's volumes consistent with its thin devices.
+///
+/// An entry is written before its device is created and removed after the device is deleted. A
+/// crash can therefore leave an entry without a device, which [#reconcile] drops, but never a
+/// device of ours without an entry. Devices that other programs created appear as `thin-<id>`.
+///
+/// One lock serializes all changes to the set of volumes. A method that does not take [#lock()]
+/// itself expects its caller to hold it.
+public final class VolumeRegistry implements Closeable {
+  private static final System.Logger LOG = System.getLogger(VolumeRegistry.class.getName());
+
+  private final Pool pool;
+  private final Catalogue catalogue;
+
+  private final ReentrantLock lock = new ReentrantLock();
+
+  private final VolumeNames names = new VolumeNames();
+
+  /// The sizes of devices that others made, once asked for. Nobody can map more than that here.
+  private final Map<ThinId, Long> foreignSizes = new HashMap<>();
+
+  private final ExternalOrigins externalOrigins = new ExternalOrigins();
+
+  /// Deleted devices that still hold something, and that nobody is giving back.
+  private final Queue<ThinId> pendingDeletions = new ArrayDeque<>();
+
+  /// A held lock.
+  interface Guard extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  VolumeRegistry(Pool pool, Catalogue catalogue) {
+    this.pool = pool;
+    this.catalogue = catalogue;
+    pool.holdEventsWhile(lock::isHeldByCurrentThread);
+  }
+
+  /// Takes the reentrant lock. Pool events raised under it are delivered when it is released.
+  Guard lock() {
+    lock.lock();
+    return () -> {
+      lock.unlock();
+      pool.deliverEvents();
+    };
+  }
+
+  VolumeNames names() {
+    return names;
+  }
+
+  /// Queues a nameless device whose blocks are still to be freed.
+  void queueDeletion(ThinId id) {
+    pendingDeletions.add(id);
+  }
+
+  @Nullable ThinId pollDeletion() {
+    try (var _ = lock()) {
+      return pendingDeletions.poll();
+    }
+  }
+
+  /// Drops entries whose device is gone or is another one now: their creation was never committed,
+  /// or somebody else deleted them. A pool that cannot be written keeps them: after a repair the
+  /// device may be there again.
+  void reconcile() throws IOException {
+    var present = new HashMap<ThinId, DeviceDetails>();
+    for (var details : pool.devices()) {
+      present.put(details.id(), details);
+      names.used(details.id());
+    }
+    var settled = settle(present);
+    var gone = new ArrayList<ThinId>();
+    var grown = new ArrayList<Catalogue.Entry>();
+    for (var entry : catalogue.entries()) {
+      var volume = entry.volume();
+      if (!isSame(entry, present.get(volume.id()))) {
+        gone.add(volume.id());
+      } else if (catalogue.isBeingDeleted(volume.id())) {
+        names.unname(volume.id());
+        pendingDeletions.add(volume.id());
+      } else if (!names.contains(volume.name())) {
+        names.bind(volume.name(), volume.id());
+        if (VolumeRules.isUnnamed(volume.name()) && mappedSize(volume.id()) > volume.sizeBytes()) {
+          grown.add(entry(volume.withSize(mappedSize(volume.id()))));
+        }
+      }
+    }
+    if (pool.status().mode() == PoolMode.WRITE) {
+      catalogue.put(settled);
+      catalogue.drop(gone);
+      catalogue.put(grown);
+    }
+    for (var details : present.values()) {
+      if (!names.contains(details.id()) && !pendingDeletions.contains(details.id())) {
+        names.bind(VolumeRules.unnamed(details.id()), details.id());
+        if (details.mappedBlocks() == 0) {
+          foreignSizes.put(details.id(), 0L);
+        }
+      }
+    }
+  }
+
+  /// Writes down how rollbacks ended of which that could not be written when they did. Whether one
+  /// was done is seen by the tick on which its device last took part in a snapshot, which is told
+  /// no more after the next.
+  void settleRollbacks() throws IOException {
+    if (catalogue.rollbacks().isEmpty()) {
+      return;
+    }
+    var present = new HashMap<ThinId, DeviceDetails>();
+    for (var rollback : catalogue.rollbacks()) {
+      var id = rollback.entry().volume().id();
+      present.put(id, pool.details(id));
+    }
+    catalogue.put(settle(present));
+  }
+
+  /// What holds of devices whose rollback was begun and is not known to have ended.
+  private List<Catalogue.Entry> settle(Map<ThinId, DeviceDetails> present) {
+    var settled = new ArrayList<Catalogue.Entry>();
+    for (var rollback : catalogue.rollbacks()) {
+      var id = rollback.entry().volume().id();
+      var details = present.get(id);
+      var before = catalogue.entry(id);
+      if (before != null && details != null && isSame(before, details)) {
+        boolean done = details.snapshotTime() == rollback.snapshotTime();
+        var entry = done ? rollback.entry() : before;
+        catalogue.assume(entry);
+        settled.add(entry);
+      }
+    }
+    return settled;
+  }
+
+  private void unbind(ThinId id) {
+    names.unbind(id);
+    foreignSizes.remove(id);
+  }
+
+  public static boolean isSame(Catalogue.Entry entry, @Nullable DeviceDetails details) {
+    return details != null
+        && details.creationTime() == entry.creationTime()
+        && details.transactionId() == entry.transactionId();
+  }
+
+  List<Volume> list() {
+    try (var _ = lock()) {
+      return names.ids().stream().map(this::volume).toList();
+    }
+  }
+
+  Volume get(String name) throws StorageException {
+    try (var _ = lock()) {
+      return volume(names.id(name));
+    }
+  }
+
+  Volume get(ThinId id) throws StorageException {
+    try (var _ = lock()) {
+      return known(id);
+    }
+  }
+
+  /// As [#get(ThinId)], under the lock.
+  ///
+  /// @throws StorageException.NotFound if it was deleted
+  Volume known(ThinId id) throws StorageException {
+    if (!names.contains(id)) {
+      throw new StorageException.NotFound(
+          "thin device %s was deleted meanwhile".formatted(id),
+          RemedyAction.LIST_VOLUMES.of().withInstruction("'{command}' shows what there is"));
+    }
+    return volume(id);
+  }
+
+  Volume volume(ThinId id) {
+    var entry = catalogue.entry(id);
+    return entry != null && entry.volume().name().equals(names.name(id))
+        ? entry.volume()
+        : foreign(id);
+  }
+
+  /// A device that others made: as large as what it mapped when it was first looked at.
+  private Volume foreign(ThinId id) {
+    return new Volume(
+        VolumeRules.unnamed(id),
+        id,
+        foreignSizes.computeIfAbsent(id, this::mappedSize),
+        Volume.Kind.VOLUME,
+        null,
+        null,
+        Collections.emptySortedSet(),
+        null,
+        null);
+  }
+
+  private long mappedSize(ThinId id) {
+    try {
+      return (pool.highestMappedBlock(id) + 1) * pool.dataBlockBytes();
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING, "the size of thin device " + id + " could not be told", e);
+      return 0;
+    }
+  }
+
+  void checkFree(String name) throws StorageException {
+    VolumeRules.checkNewName(name);
+    try (var _ = lock()) {
+      if (names.contains(name)) {
+        throw new StorageException.AlreadyExists(
+            "there is a volume or snapshot '%s' already; choose another name".formatted(name));
+      }
+    }
+  }
+
+  void requireWritable() throws StorageException {
+    if (pool.options().readOnly()) {
+      throw new StorageException.ReadOnly("the pool was opened read-only; open it for writing");
+    }
+  }
+
+  /// Whether no commit and no change has failed.
+  boolean isIntact() {
+    var mode = pool.status().mode();
+    return mode != PoolMode.READ_ONLY && mode != PoolMode.FAIL;
+  }
+
+  /// Once, by whoever sees first that its device is gone: another may have its number soon.
+  void forgetDeleted(ThinId id) throws IOException {
+    try (var _ = lock()) {
+      if (names.isNameless(id)) {
+        forget(id);
+      }
+    }
+  }
+
+  void forget(ThinId id) throws IOException {
+    var entry = catalogue.entry(id);
+    unbind(id);
+    pendingDeletions.remove(id); // who gets the number next keeps what it holds
+    catalogue.drop(List.of(id)); // also where it has no entry: a change that is counted
+    if (entry != null) {
+      closeIfUnused(entry.volume().externalOrigin());
+    }
+  }
+
+  private void closeIfUnused(@Nullable String externalOrigin) throws IOException {
+    if (externalOrigin != null
+        && catalogue.entries().stream()
+            .noneMatch(entry -> externalOrigin.equals(entry.volume().externalOrigin()))) {
+      externalOrigins.close(externalOrigin);
+    }
+  }
+
+  Volume update(Volume before, UnaryOperator<Volume> change) throws IOException {
+    requireWritable();
+    var after = change.apply(before);
+    var changed = new ArrayList<Catalogue.Entry>();
+    changed.add(entry(after));
+    if (!after.name().equals(before.name())) {
+      var origin = entry(before);
+      for (var entry : catalogue.entries()) {
+        if (entry.isMadeFrom(origin)) {
+          changed.add(entry.withOrigin(after.name()));
+        }
+      }
+    }
+    catalogue.putTogether(changed);
+    unbind(before.id());
+    names.bind(after.name(), after.id());
+    return after;
+  }
+
+  /// With what was known of its origin.
+  Catalogue.Entry entry(Volume volume) throws IOException {
+    var known = catalogue.entry(volume.id());
+    return entry(volume, known == null ? null : known.originId());
+  }
+
+  Catalogue.Entry entry(Volume volume, @Nullable ThinId originId) throws IOException {
+    var details = pool.details(volume.id());
+    return new Catalogue.Entry(volume, details.transactionId(), details.creationTime(), originId);
+  }
+
+  Volume rename(String name, String newName) throws IOException {
+    try (var _ = lock()) {
+      var before = volume(names.id(name));
+      checkFree(newName);
+      return update(before, volume -> volume.withName(newName));
+    }
+  }
+
+  Volume relabel(ThinId id, String newName, Set<String> tags) throws IOException {
+    var sorted = VolumeRules.sorted(tags);
+    try (var _ = lock()) {
+      var before = known(id);
+      if (!newName.equals(before.name()) && !newName.equals(VolumeRules.unnamed(id))) {
+        checkFree(newName);
+      }
+      return update(before, volume -> volume.withName(newName).withTags(sorted));
+    }
+  }
+
+  Volume setTags(String name, Set<String> tags) throws IOException {
+    try (var _ = lock()) {
+      var before = volume(names.id(name));
+      var sorted = VolumeRules.sorted(tags);
+      return update(before, volume -> volume.withTags(sorted));
+    }
+  }
+
+  Volume setQuota(ThinId id, @Nullable Long quotaBytes) throws IOException {
+    VolumeRules.checkQuota(quotaBytes);
+    try (var _ = lock()) {
+      var before = known(id);
+      var after = update(before, volume -> volume.withQuota(quotaBytes));
+      pool.changeSettings(before.id(), state -> state.quotaBlocks = quotaBlocks(after));
+      return after;
+    }
+  }
+
+  private long quotaBlocks(Volume volume) {
+    var quota = volume.quotaBytes();
+    return quota == null ? Long.MAX_VALUE : quota / pool.dataBlockBytes();
+  }
+
+  ThinDevice open(ThinId id) throws IOException {
+    try (var _ = lock()) {
+      var volume = known(id);
+      if (catalogue.entry(volume.id()) == null && pool.status().mode() == PoolMode.WRITE) {
+        update(volume, UnaryOperator.identity());
+      }
+      var device =
+          pool.openDevice(
+              volume.id(), volume.sizeBytes(), volume.isSnapshot(), externalOrigin(volume));
+      pool.changeSettings(volume.id(), state -> state.quotaBlocks = quotaBlocks(volume));
+      return device;
+    }
+  }
+
+  @Nullable BlockDevice externalOrigin(Volume volume) throws IOException {
+    var path = volume.externalOrigin();
+    return path == null ? null : externalOrigins.open(path, catalogue.foreignOwner());
+  }
+
+  /// Closes the external origins.
+  @Override
+  public void close() throws IOException {
+    externalOrigins.close();
+  }
+}

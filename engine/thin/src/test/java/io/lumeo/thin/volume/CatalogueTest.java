@@ -1,0 +1,440 @@
+package io.lumeo.thin.volume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.SeededTest;
+import io.lumeo.thin.AutoExtension;
+import io.lumeo.thin.ClosingNote;
+import io.lumeo.thin.DiscardMode;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.ThinId;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class CatalogueTest {
+  private static final List<Volume.Kind> KINDS = List.of(Volume.Kind.values());
+
+  @TempDir private Path folder;
+
+  private Path file;
+
+  @BeforeEach
+  void name() {
+    file = folder.resolve("catalogue");
+  }
+
+  private static Catalogue.Entry entry(int id, String name) {
+    return new Catalogue.Entry(
+        new Volume(
+            name,
+            new ThinId(id),
+            512L * (id + 1),
+            KINDS.get(id % 3),
+            id % 2 == 0 ? null : "origin" + id,
+            id % 4 == 0 ? null : Instant.parse("2026-11-21T01:02:03.000000004Z"),
+            new TreeSet<>(id % 3 == 0 ? List.of() : List.of("a", "b:c=d")),
+            id % 5 == 0 ? 65536L : null,
+            id % 7 == 0 ? "/a path/with=%20+ü\nand more" : null),
+        id,
+        id + 3,
+        id % 2 == 0 ? null : new ThinId(id / 2));
+  }
+
+  private static Map<ThinId, Catalogue.Entry> content(Catalogue catalogue) {
+    var content = new HashMap<ThinId, Catalogue.Entry>();
+    catalogue.entries().forEach(entry -> content.put(entry.volume().id(), entry));
+    return content;
+  }
+
+  private Catalogue open() throws IOException {
+    return Catalogue.open(file);
+  }
+
+  /// A line as it must be, written down here once more.
+  private static String line(String record) {
+    var crc = new CRC32C();
+    crc.update(record.getBytes(StandardCharsets.UTF_8));
+    return "%08x %s%n".formatted(crc.getValue(), record);
+  }
+
+  @Test
+  void aVolumeKeepsItsUuidWhenTheFileIsMoved() throws IOException {
+    var volume = entry(1, "v").volume();
+    String uuid;
+    try (var catalogue = open()) {
+      catalogue.put(List.of(entry(1, "v")));
+      uuid = catalogue.uuid(volume);
+    }
+    file = Files.move(file, file.resolveSibling("moved"));
+    try (var catalogue = open()) {
+      assertThat(catalogue.uuid(volume)).isEqualTo(uuid);
+    }
+  }
+
+  @Test
+  void everyFieldSurvives() throws IOException {
+    var options =
+        new PoolOptions(
+            7,
+            false,
+            DiscardMode.NO_PASSDOWN,
+            true,
+            true,
+            java.time.Duration.ofMillis(1500),
+            new AutoExtension(1, 2),
+            3,
+            java.time.Duration.ofSeconds(30));
+    try (var catalogue = open()) {
+      for (int id = 0; id < 40; id++) {
+        catalogue.put(List.of(entry(id, "v" + id)));
+      }
+      catalogue.setOptions(options);
+    }
+    try (var catalogue = open()) {
+      assertThat(catalogue.entries()).hasSize(40);
+      assertThat(catalogue.entries())
+          .allSatisfy(entry ->
+              assertThat(entry)
+                  .isEqualTo(entry(entry.volume().id().value(), entry.volume().name())));
+      assertThat(catalogue.options()).isEqualTo(options);
+    }
+  }
+
+  @Test
+  void openingAndReadingWritesNothing() throws IOException {
+    try (var catalogue = open()) {
+      assertThat(catalogue.entries()).isEmpty();
+      assertThat(catalogue.options()).isEqualTo(PoolOptions.DEFAULT);
+      catalogue.drop(List.of());
+      catalogue.put(List.of());
+    }
+    assertThat(folder).isEmptyDirectory();
+
+    try (var catalogue = open()) {
+      catalogue.put(List.of(entry(1, "v")));
+    }
+    Files.write(
+        file, "torn".getBytes(StandardCharsets.UTF_8), java.nio.file.StandardOpenOption.APPEND);
+    var before = Files.readAllBytes(file);
+    open().close();
+    assertThat(file).hasBinaryContent(before);
+    assertThat(folder.toFile().list()).containsExactly("catalogue");
+  }
+
+  /// A random history; then the power is cut after every byte.
+  @SeededTest(seeds = 1, nightly = 3)
+  void cutAfterAnyByteItSaysWhatWasSaidBefore(Random random) throws IOException {
+    var states = new TreeMap<Long, Map<ThinId, Catalogue.Entry>>();
+    try (var catalogue = open()) {
+      for (int step = 0; step < Repetitions.of(12, 60); step++) {
+        int id = random.nextInt(12);
+        switch (random.nextInt(4)) {
+          case 0 -> catalogue.drop(List.of(new ThinId(id)));
+          case 1 -> catalogue.setOptions(PoolOptions.DEFAULT.withLowWaterBlocks(id));
+          default -> catalogue.put(List.of(entry(id, "v" + step)));
+        }
+        states.put(Files.size(file), content(catalogue));
+      }
+    }
+    var whole = Files.readAllBytes(file);
+    var added = entry(99, "added");
+    for (int length = 0; length <= whole.length; length++) {
+      Files.write(file, Arrays.copyOf(whole, length));
+      var before = states.floorEntry((long) length);
+      Map<ThinId, Catalogue.Entry> expected = before == null ? Map.of() : before.getValue();
+      try (var catalogue = open()) {
+        assertThat(content(catalogue)).as("cut at %d", length).isEqualTo(expected);
+        catalogue.put(List.of(added));
+      }
+      try (var catalogue = open()) {
+        assertThat(catalogue.entries()).hasSize(expected.size() + 1).contains(added);
+      }
+    }
+  }
+
+  @Test
+  void aDamagedLineLosesItselfAlone() throws IOException {
+    try (var catalogue = open()) {
+      for (int id = 0; id < 20; id++) {
+        catalogue.put(List.of(entry(id, "v" + id)));
+      }
+    }
+    var lines = Files.readAllLines(file);
+    var damaged = new ArrayList<>(lines);
+    damaged.set(5, damaged.get(5).replace("name=v", "name=w"));
+    damaged.set(9, "");
+    Files.write(file, damaged);
+
+    try (var catalogue = open()) {
+      assertThat(catalogue.entries()).hasSize(18);
+      catalogue.put(List.of(entry(50, "new")));
+    }
+    assertThat(Files.readAllLines(file)).as("in order again").doesNotContain("").hasSize(21);
+    try (var catalogue = open()) {
+      assertThat(catalogue.entries()).hasSize(19);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "x",
+        "[Unit]\nDescription=foreign",
+        "00000000 lumeo-catalogue 2\n",
+        "\n\n",
+        "\u0000"
+      })
+  void aForeignFileIsRefusedAndLeftAlone(String content) throws IOException {
+    Files.writeString(file, content);
+
+    assertThatThrownBy(this::open)
+        .isInstanceOf(StorageException.Damaged.class)
+        .hasMessageContaining("is not a Lumeo catalogue");
+    assertThat(file).hasContent(content);
+  }
+
+  @Test
+  void whatANewerLumeoWroteIsRefused() throws IOException {
+    Files.writeString(file, line("lumeo-catalogue 3"));
+    assertThatThrownBy(this::open).isInstanceOf(StorageException.Unsupported.class);
+
+    Files.writeString(file, line("lumeo-catalogue 2") + line("encrypt id=7"));
+    assertThatThrownBy(this::open)
+        .isInstanceOf(StorageException.Unsupported.class)
+        .hasMessageContaining("'encrypt'");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "drop x",
+        "drop",
+        "drop 16777216",
+        "put",
+        "put id=1",
+        "put id",
+        "put id=1 name=v size=x kind=VOLUME transaction=0 time=0",
+        "put id=1 name=v size=512 kind=ELEPHANT transaction=0 time=0",
+        "put id=1 name=v size=512 kind=VOLUME transaction=0 time=0 created=yesterday",
+        "options zero=true"
+      })
+  void aLineThatMakesNoSenseIsToldByItsNumber(String record) throws IOException {
+    Files.writeString(file, line("lumeo-catalogue 2") + line(record));
+
+    assertThatThrownBy(this::open)
+        .isInstanceOf(StorageException.Damaged.class)
+        .hasMessageContaining("line 2");
+  }
+
+  @Test
+  void aFileThatBeginsWithAnotherRecordIsRefused() throws IOException {
+    Files.writeString(file, line("drop 1"));
+
+    assertThatThrownBy(this::open).isInstanceOf(StorageException.Damaged.class);
+  }
+
+  @Test
+  void everyChangeIsCountedThoughHistoryIsForgotten() throws IOException {
+    long changes = 0;
+    for (int round = 0; round < 5; round++) {
+      try (var catalogue = open()) {
+        assertThat(catalogue.changeCount()).isEqualTo(changes);
+        for (int i = 0; i < 300; i++) {
+          catalogue.put(List.of(entry(i % 3, "v" + i)));
+        }
+        catalogue.drop(List.of(new ThinId(0), new ThinId(1)));
+        catalogue.setOptions(PoolOptions.DEFAULT.withLowWaterBlocks(round));
+        changes += 303;
+        assertThat(catalogue.changeCount()).isEqualTo(changes);
+      }
+    }
+    assertThat(Files.readAllLines(file)).hasSizeLessThan(600);
+  }
+
+  @Test
+  void aNoteIsNoChangeAndIsCutOffByTheNextChangeOrCommit() throws IOException {
+    var note = new ClosingNote(5, 6, Map.of(5L, -1, 6L, 7));
+    String journal;
+    try (var catalogue = open()) {
+      catalogue.put(List.of(entry(1, "v")));
+      journal = Files.readString(file);
+      catalogue.writeNote(note);
+    }
+    var noted = journal + line("closed checksums=5:ffffffff,6:7 details-root=6 mapping-root=5");
+    assertThat(file).content().isEqualTo(noted);
+    try (var catalogue = open()) {
+      assertThat(catalogue.note()).isEqualTo(note);
+      assertThat(catalogue.changeCount()).isOne();
+      assertThat(catalogue.isNoteDue()).isFalse();
+      catalogue.withdrawNote();
+      assertThat(file).content().isEqualTo(journal);
+      catalogue.writeNote(note);
+    }
+    try (var catalogue = open()) {
+      catalogue.drop(List.of(new ThinId(1)));
+      catalogue.withdrawNote();
+      assertThat(file).content().isEqualTo(journal + line("drop 1"));
+    }
+    for (var more : List.of(line("drop 1"), "cut")) {
+      Files.writeString(file, noted + more);
+      try (var catalogue = open()) {
+        assertThat(catalogue.note()).isNull();
+      }
+    }
+  }
+
+  @Test
+  void whereHistoryIsForgottenAnUnknownDeviceCountsAsDeleted() throws IOException {
+    try (var catalogue = open()) {
+      catalogue.put(List.of(entry(1, "v"), entry(2, "w")));
+      catalogue.drop(List.of(new ThinId(2)));
+    }
+    try (var catalogue = open()) {
+      assertThat(catalogue.countsAsDeleted(new ThinId(2))).isTrue();
+      assertThat(catalogue.countsAsDeleted(new ThinId(3))).isFalse();
+      catalogue.put(Collections.nCopies(300, entry(1, "v")));
+    }
+    try (var catalogue = open()) {
+      assertThat(catalogue.countsAsDeleted(new ThinId(2))).isTrue();
+    }
+  }
+
+  @Test
+  void aRollbackIsKnownUntilItsEndIsWrittenDown() throws IOException {
+    var rollback = new Catalogue.Rollback(entry(1, "after"), 7);
+    try (var catalogue = open()) {
+      catalogue.put(List.of(entry(2, "other")));
+      catalogue.put(entry(1, "before"), rollback);
+      for (int i = 0; i < 600; i++) {
+        catalogue.put(List.of(entry(2, "other" + i)));
+      }
+    }
+    try (var catalogue = open()) {
+      assertThat(catalogue.rollbacks()).containsExactly(rollback);
+      assertThat(catalogue.entry(new ThinId(1))).isEqualTo(entry(1, "before"));
+      assertThat(catalogue.changeCount()).isEqualTo(602);
+
+      catalogue.put(List.of(entry(1, "after")));
+      assertThat(catalogue.rollbacks()).isEmpty();
+    }
+    try (var catalogue = open()) {
+      assertThat(catalogue.rollbacks()).isEmpty();
+      assertThat(catalogue.entry(new ThinId(1))).isEqualTo(entry(1, "after"));
+    }
+  }
+
+  @Test
+  void aDeletionIsKnownUntilItsDeviceIsDropped() throws IOException {
+    var id = new ThinId(1);
+    try (var catalogue = open()) {
+      catalogue.put(List.of(entry(1, "v"), entry(2, "other")));
+      catalogue.beginDeletion(entry(1, "v"));
+      for (int i = 0; i < 600; i++) {
+        catalogue.put(List.of(entry(1, "renamed" + i)));
+      }
+    }
+    try (var catalogue = open()) {
+      assertThat(catalogue.isBeingDeleted(id)).isTrue();
+      assertThat(catalogue.isBeingDeleted(new ThinId(2))).isFalse();
+      assertThat(catalogue.changeCount()).isEqualTo(603);
+      catalogue.drop(List.of(id));
+    }
+    try (var catalogue = open()) {
+      assertThat(catalogue.isBeingDeleted(id)).isFalse();
+      assertThat(catalogue.entry(id)).isNull();
+    }
+  }
+
+  @Test
+  void aCatalogueThatCountedNothingYetIsCountedFromItsLines() throws IOException {
+    var entry = "put id=1 name=v size=512 kind=VOLUME transaction=0 time=0";
+    Files.writeString(file, line("lumeo-catalogue 2") + line(entry) + line("drop 1"));
+    try (var catalogue = open()) {
+      assertThat(catalogue.changeCount()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void historyIsForgottenInTime() throws IOException {
+    try (var catalogue = open()) {
+      for (int i = 0; i < 2000; i++) {
+        catalogue.put(List.of(entry(i % 3, "v" + i)));
+      }
+      assertThat(Files.readAllLines(file)).hasSizeLessThan(300);
+      assertThat(catalogue.entries()).hasSize(3);
+    }
+    try (var catalogue = open()) {
+      assertThat(catalogue.entries())
+          .extracting(entry -> entry.volume().name())
+          .containsExactlyInAnyOrder("v1998", "v1999", "v1997");
+    }
+    assertThat(folder.toFile().list()).containsExactly("catalogue");
+  }
+
+  /// The power was cut while the file was written anew beside itself.
+  @Test
+  void aLeftoverOfARewriteIsNoHarm() throws IOException {
+    try (var catalogue = open()) {
+      catalogue.put(List.of(entry(1, "v")));
+    }
+    Files.writeString(folder.resolve("catalogue.new"), "half a l");
+
+    try (var catalogue = open()) {
+      assertThat(catalogue.entries()).hasSize(1);
+      catalogue.put(List.of(entry(2, "w")));
+    }
+    assertThat(folder.toFile().list()).containsExactly("catalogue");
+  }
+
+  /// An interrupt closes the file that a thread is writing, be it written anew or appended to.
+  @Test
+  void whoIsInterruptedFindsThatOutAfterTheChange() throws IOException {
+    try (var catalogue = open()) {
+      for (int id = 1; id <= 3; id++) {
+        Thread.currentThread().interrupt();
+        catalogue.put(List.of(entry(id, "v" + id)));
+        assertThat(Thread.interrupted()).isTrue();
+      }
+    }
+    try (var catalogue = open()) {
+      assertThat(catalogue.entries()).hasSize(3);
+      assertThat(catalogue.changeCount()).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void aFailedChangeChangesNothingAndTheNextPutsThingsInOrder() throws IOException {
+    try (var catalogue = Catalogue.open(folder.resolve("missing").resolve("catalogue"))) {
+      assertThatThrownBy(() -> catalogue.put(List.of(entry(1, "v"))))
+          .isInstanceOf(IOException.class)
+          .hasMessageContaining("could not be written");
+      assertThat(catalogue.entries()).isEmpty();
+
+      Files.createDirectory(folder.resolve("missing"));
+      catalogue.put(List.of(entry(1, "v")));
+      assertThat(Catalogue.open(folder.resolve("missing").resolve("catalogue")).entries())
+          .hasSize(1);
+    }
+  }
+}

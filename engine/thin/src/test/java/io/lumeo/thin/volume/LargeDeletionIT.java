@@ -1,0 +1,270 @@
+package io.lumeo.thin.volume;
+
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.block.FileDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.rig.ThinTools;
+import io.lumeo.thin.ForgetfulDevice;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.Progress;
+import io.lumeo.thin.SimulatedPoolClock;
+import io.lumeo.thin.ThinId;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Volumes that hold much are deleted and rolled back in steps: one can see how far it is, others
+/// are served meanwhile, and wherever it ends it goes on later.
+class LargeDeletionIT {
+  private static final long BLOCK = 64 << 10;
+  private static final int BLOCKS = 60_000;
+  private static final int LARGE = 50_000;
+
+  @TempDir private Path folder;
+
+  private PoolFiles files;
+  private Volumes volumes;
+
+  @BeforeEach
+  void createALargeVolume() throws IOException {
+    files = PoolFiles.in(Files.createDirectory(folder.resolve("pool")));
+    var format =
+        new Volumes.Format(
+            BLOCK, BLOCKS * BLOCK, 8 << 20, PoolOptions.DEFAULT.withErrorIfNoSpace(true));
+    Volumes.create(files, format, new SimulatedPoolClock()).close();
+    volumes = open(files);
+    volumes.createVolume("large", BLOCKS * BLOCK, Set.of(), null, null);
+    volumes.createVolume("small", BLOCKS * BLOCK, Set.of(), null, null);
+    write("large", 0, LARGE);
+    write("small", 0, 10);
+  }
+
+  /// What is in the data does not matter here.
+  private static Volumes open(PoolFiles files) throws IOException {
+    return Volumes.open(
+        files,
+        FileDevice.open(files.metadata(), FileDevice.Access.READ_WRITE),
+        new ForgetfulDevice(BLOCKS * BLOCK),
+        null,
+        new SimulatedPoolClock());
+  }
+
+  private void write(String name, int first, int count) throws IOException {
+    var block = MemorySegment.ofArray(new byte[(int) BLOCK]);
+    try (var device = volumes.open(name)) {
+      for (int i = first; i < first + count; i++) {
+        device.write(i * BLOCK, block);
+      }
+      device.flush();
+    }
+  }
+
+  @AfterEach
+  void closeAndCheck() throws IOException {
+    volumes.close();
+    assertSound(files);
+  }
+
+  private static void assertSound(PoolFiles files) throws IOException {
+    assertThat(Volumes.check(files, Progress.NONE).problems()).isEmpty();
+    ThinTools.expectClean(files.metadata());
+  }
+
+  private List<String> names() {
+    return names(volumes);
+  }
+
+  private static List<String> names(Volumes of) {
+    return of.list().stream().map(Volume::name).toList();
+  }
+
+  /// Remembers how far it was told to be, and does something at each step.
+  private static final class Steps implements Progress {
+    final List<Long> done = new ArrayList<>();
+    private final Step step;
+
+    interface Step {
+      boolean take(int number) throws Exception;
+    }
+
+    Steps(Step step) {
+      this.step = step;
+    }
+
+    @Override
+    public boolean update(long now, long total) {
+      assertThat(now).isBetween(0L, total);
+      done.add(now);
+      try {
+        return step.take(done.size());
+      } catch (Exception e) {
+        throw new AssertionError("step " + done.size(), e);
+      }
+    }
+  }
+
+  @Test
+  void othersAreServedWhileItIsDeleted() throws IOException {
+    // The first look is before anything is done, under the lock.
+    var steps =
+        new Steps(number ->
+            number == 1
+                || CompletableFuture.supplyAsync(() -> useOthers(number))
+                    .get(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS));
+    volumes.delete("large", steps);
+    assertThat(steps.done).hasSizeGreaterThan(4).isSorted();
+    assertThat(names()).startsWith("small").doesNotContain("large");
+    assertThat(volumes.status().dataUsedBlocks()).isEqualTo(10 + steps.done.size() - 1);
+  }
+
+  /// Whoever waits for the number has it before the deletion is over.
+  @Test
+  void whoTakesItsNumberAtOnceKeepsIt() throws Exception {
+    var id = volumes.get("large").id();
+    var next = new CompletableFuture<Void>();
+    Thread.ofPlatform().start(() -> next.completeAsync(() -> takeNumber(id), Runnable::run));
+    volumes.delete("large", Progress.NONE);
+    next.get(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS);
+    assertThat(names()).containsExactlyInAnyOrder("small", "thin-" + id);
+    volumes.close();
+    volumes = open(files);
+    assertThat(names()).containsExactlyInAnyOrder("small", "thin-" + id);
+  }
+
+  private @Nullable Void takeNumber(ThinId id) {
+    while (true) {
+      try {
+        volumes.message("create_thin " + id);
+        return null;
+      } catch (StorageException.AlreadyExists notYet) {
+        Thread.onSpinWait();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  private boolean useOthers(int number) {
+    try {
+      assertThat(names()).doesNotContain("large");
+      volumes.createSnapshot("s" + number, "small", Set.of());
+      write("small", 100 + number, 1);
+      volumes.createVolume("large", BLOCK, Set.of(), null, null);
+      volumes.delete("large", Progress.NONE);
+      return true;
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  @Test
+  void whereverADeletionIsCutTheNextOpeningEndsIt() throws IOException {
+    var cut = new ArrayList<PoolFiles>();
+    var steps =
+        new Steps(number -> {
+          if (number > 1) {
+            volumes.flush();
+            cut.add(copy("cut" + number));
+          }
+          return true;
+        });
+    volumes.delete("large", steps);
+    assertThat(cut).hasSizeGreaterThan(3);
+    var beforeItsEndWasWrittenDown = copy("after");
+    Files.copy(
+        cut.getFirst().catalogue(), beforeItsEndWasWrittenDown.catalogue(), REPLACE_EXISTING);
+    cut.add(beforeItsEndWasWrittenDown);
+    for (var pool : cut) {
+      assertThatAllIsGivenBack(pool, 10);
+    }
+  }
+
+  private PoolFiles copy(String name) throws IOException {
+    var copy = PoolFiles.in(Files.createDirectory(folder.resolve(name)));
+    Files.copy(files.metadata(), copy.metadata());
+    Files.copy(files.catalogue(), copy.catalogue());
+    return copy;
+  }
+
+  private static void assertThatAllIsGivenBack(PoolFiles pool, long expectedBlocks)
+      throws IOException {
+    try (var found = open(pool)) {
+      assertThat(names(found)).doesNotContain("large").noneMatch(name -> name.startsWith("thin-"));
+      assertThat(found.status().dataUsedBlocks()).isEqualTo(expectedBlocks);
+    }
+    assertSound(pool);
+  }
+
+  @Test
+  void whatWasStoppedGoesOnWithTheNext() throws IOException {
+    volumes.delete("large", new Steps(number -> number < 3));
+    assertThat(names()).containsExactly("small");
+    assertThat(volumes.status().dataUsedBlocks()).isBetween(1_000L, LARGE - 1_000L);
+
+    volumes.giveBack(Progress.NONE);
+    assertThat(volumes.status().dataUsedBlocks()).isEqualTo(10);
+    assertThat(volumes.status().deviceCount()).isEqualTo(1);
+  }
+
+  /// The kernel's messages name devices by number, also one that is deleted and still holds much.
+  @Test
+  void whoGetsTheNumberOfADeletedVolumeKeepsWhatItHolds() throws IOException {
+    var number = volumes.get("large").id();
+    volumes.delete("large", new Steps(step -> step < 3));
+    volumes.message("delete " + number);
+    volumes.message("create_thin " + number);
+
+    volumes.giveBack(Progress.NONE);
+
+    assertThat(names()).containsExactlyInAnyOrder("small", "thin-" + number);
+  }
+
+  /// The snapshot shares the first half of the leaves; those are not touched.
+  @Test
+  void whatASnapshotSharesStays() throws IOException {
+    volumes.createSnapshot("s", "large", Set.of());
+    write("large", LARGE / 2, LARGE / 10);
+    assertThat(volumes.status().dataUsedBlocks()).isEqualTo(10 + LARGE + LARGE / 10);
+    volumes.delete("large", Progress.NONE);
+    assertThat(names()).containsExactly("small", "s");
+    assertThat(volumes.status().dataUsedBlocks()).isEqualTo(10 + LARGE);
+    assertThat(volumes.usage("s", Progress.NONE).exclusiveBytes()).isEqualTo(LARGE * BLOCK);
+  }
+
+  @Test
+  void whatAVolumeHeldBeforeARollbackIsGivenBackInSteps() throws IOException {
+    volumes.createSnapshot("s", "small", Set.of());
+    volumes.createClone("work", "s", Set.of());
+    write("work", 0, 9_000);
+    volumes.delete("large", Progress.NONE);
+    write("work", 9_000, 31_000);
+    long snapshotOnly = 10;
+
+    var work = volumes.get("work");
+    volumes.rollback(work.id(), volumes.get("s").id());
+    assertThat(names()).containsExactly("small", "s", "work");
+    assertThat(volumes.status().dataUsedBlocks()).isGreaterThan(40_000);
+    assertThatAllIsGivenBack(copy("rolled-back"), snapshotOnly);
+
+    var steps = new Steps(_ -> true);
+    volumes.giveBack(steps);
+    assertThat(steps.done).hasSizeGreaterThan(3);
+    assertThat(volumes.status().dataUsedBlocks()).isEqualTo(snapshotOnly);
+    assertThat(volumes.details(work).orElseThrow().mappedBlocks()).isEqualTo(10);
+  }
+}

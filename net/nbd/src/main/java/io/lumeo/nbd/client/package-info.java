@@ -1,0 +1,2 @@
+/// The NBD client.
+package io.lumeo.nbd.client;

@@ -1,0 +1,2 @@
+/// The constants and message layouts of the NBD protocol.
+package io.lumeo.nbd.protocol;

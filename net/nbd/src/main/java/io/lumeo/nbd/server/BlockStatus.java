@@ -1,0 +1,84 @@
+package io.lumeo.nbd.server;
+
+import static io.lumeo.nbd.protocol.Protocol.U32;
+
+import io.lumeo.nbd.MetadataContext;
+import io.lumeo.nbd.protocol.ChunkLayout;
+import io.lumeo.nbd.protocol.Protocol;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
+
+/// The answer to a BLOCK_STATUS in one metadata context: neighbours of equal flags are told as one.
+final class BlockStatus {
+  /// The answer may be shorter than the question; with so many it fits into the smallest buffer
+  /// that a connection has for its replies.
+  static final int MAX_DESCRIPTORS = 1 << 13;
+
+  private static final int DESCRIPTOR_BYTES = 2 * Integer.BYTES;
+
+  private final int contextId;
+  private final int max;
+  private long[] lengths = new long[16];
+  private int[] flags = new int[16];
+  private int count;
+
+  private BlockStatus(int contextId, int max) {
+    this.contextId = contextId;
+    this.max = max;
+  }
+
+  /// The status of a range, or of its first extent only.
+  static BlockStatus of(
+      MetadataContext.Selected selected, long offset, long lengthBytes, boolean firstOnly)
+      throws IOException {
+    var status = new BlockStatus(selected.id(), firstOnly ? 1 : MAX_DESCRIPTORS);
+    selected.context().tell(offset, lengthBytes, status::add);
+    if (status.count == 0) {
+      throw new IOException("the export tells nothing of %d+%d".formatted(offset, lengthBytes));
+    }
+    return status;
+  }
+
+  /// The length of the whole reply.
+  int replyBytes() {
+    return ChunkLayout.BYTES + Integer.BYTES + count * DESCRIPTOR_BYTES;
+  }
+
+  /// @param last whether no other context is answered after it
+  void write(MemorySegment segment, long from, long cookie, boolean last) {
+    ChunkLayout.write(
+        segment,
+        from,
+        last ? Protocol.CHUNK_FLAG_DONE : 0,
+        Protocol.CHUNK_BLOCK_STATUS,
+        cookie,
+        replyBytes() - ChunkLayout.BYTES);
+    long at = from + ChunkLayout.BYTES;
+    segment.set(U32, at, contextId);
+    at += Integer.BYTES;
+    for (int i = 0; i < count; i++) {
+      segment.set(U32, at, (int) lengths[i]);
+      segment.set(U32, at + Integer.BYTES, flags[i]);
+      at += DESCRIPTOR_BYTES;
+    }
+  }
+
+  private boolean add(long lengthBytes, int told) {
+    if (count > 0 && flags[count - 1] == told) {
+      lengths[count - 1] += lengthBytes;
+      return true;
+    }
+    if (count == max) {
+      return false;
+    }
+    if (count == flags.length) {
+      lengths = Arrays.copyOf(lengths, 2 * count);
+      flags = Arrays.copyOf(flags, 2 * count);
+    }
+    lengths[count] = lengthBytes;
+    flags[count] = told;
+    count++;
+    return true;
+  }
+}

@@ -1,0 +1,2 @@
+/// The NBD server: listeners, negotiation and transmission.
+package io.lumeo.nbd.server;

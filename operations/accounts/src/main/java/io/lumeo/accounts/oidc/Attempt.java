@@ -1,0 +1,88 @@
+package io.lumeo.accounts.oidc;
+
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// One OIDC log-in: its state, nonce and PKCE values.
+///
+/// All are derived from one secret that the browser keeps, so abandoned log-ins cost the server no
+/// memory.
+///
+/// @param secret for the browser that began it, and for nobody else
+public record Attempt(String secret) {
+  private static final int SECRET_BYTES = 32;
+  private static final Pattern SECRET = Pattern.compile("[0-9a-f]{64}");
+
+  /// @throws IllegalArgumentException if the secret is malformed, as a guessable one would protect
+  ///   nothing
+  public Attempt {
+    if (!SECRET.matcher(secret).matches()) {
+      throw new IllegalArgumentException("this is no secret of an attempt");
+    }
+  }
+
+  /// A new one.
+  public static Attempt begin(SecureRandom random) {
+    var bytes = new byte[SECRET_BYTES];
+    random.nextBytes(bytes);
+    return new Attempt(HexFormat.of().formatHex(bytes));
+  }
+
+  /// The one whose secret a browser shows, if it shows one.
+  public static Optional<Attempt> of(String secret) {
+    return SECRET.matcher(secret).matches() ? Optional.of(new Attempt(secret)) : Optional.empty();
+  }
+
+  /// The `state` parameter, echoed through the browser. A reply without it may be forged by another
+  /// site.
+  String state() {
+    return derive("state");
+  }
+
+  /// The `nonce` claim, which binds the ID token to this attempt.
+  String nonce() {
+    return derive("nonce");
+  }
+
+  /// The PKCE verifier, which makes a stolen code useless.
+  String verifier() {
+    return derive("verifier");
+  }
+
+  /// The PKCE challenge, sent in advance.
+  String challenge() {
+    return hash(verifier());
+  }
+
+  boolean isAnsweredBy(String shown) {
+    return MessageDigest.isEqual(
+        state().getBytes(StandardCharsets.UTF_8), shown.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private String derive(String purpose) {
+    return hash(purpose + " " + secret);
+  }
+
+  private static String hash(String text) {
+    try {
+      var digest = MessageDigest.getInstance("SHA-256");
+      return Base64.getUrlEncoder()
+          .withoutPadding()
+          .encodeToString(digest.digest(text.getBytes(StandardCharsets.UTF_8)));
+    } catch (NoSuchAlgorithmException e) {
+      throw new AssertionError("every Java has SHA-256", e);
+    }
+  }
+
+  /// Never the secret: records end up in logs.
+  @Override
+  public String toString() {
+    return "Attempt";
+  }
+}

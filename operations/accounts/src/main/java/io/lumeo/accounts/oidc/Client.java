@@ -1,0 +1,30 @@
+package io.lumeo.accounts.oidc;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// This server's OIDC client registration.
+///
+/// @param issuer the provider's issuer URL, exactly as it states it
+/// @param id the client id
+/// @param secret the client secret; null for a public client
+/// @param scopes the scopes to request besides `openid`
+/// @param authority the PEM file of the provider's CA; null for the system's trust store
+/// @param groups the claim that names the groups of a person; `a.b` is what `b` is within `a`
+public record Client(
+    URI issuer,
+    String id,
+    @Nullable Secret secret,
+    @Nullable Path authority,
+    List<String> scopes,
+    String groups) {
+
+  /// Read whenever it is used, so that a new one needs no new start.
+  @FunctionalInterface
+  public interface Secret {
+    String read() throws IOException;
+  }
+}

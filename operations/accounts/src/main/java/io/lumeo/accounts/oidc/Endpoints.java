@@ -1,0 +1,69 @@
+package io.lumeo.accounts.oidc;
+
+import io.lumeo.accounts.oidc.ProviderException.Unavailable;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// The endpoints in a provider's discovery document.
+///
+/// @param authorization where people log in
+/// @param token where a code is redeemed
+/// @param keys it signs with, as a JWK set
+/// @param userInfo the UserInfo endpoint, or null
+/// @param end where people log out, or null
+/// @param takesBasic whether the client secret goes in a Basic header, not in the body
+record Endpoints(
+    URI authorization,
+    URI token,
+    URI keys,
+    @Nullable URI userInfo,
+    @Nullable URI end,
+    boolean takesBasic) {
+  private static final String DOCUMENT = "/.well-known/openid-configuration";
+
+  static Endpoints discover(URI issuer, ProviderRequests http) throws Unavailable {
+    var address = URI.create(issuer.toString().replaceFirst("/$", "") + DOCUMENT);
+    return read(http.get(address).requireOk().json(), issuer);
+  }
+
+  private static Endpoints read(Map<String, Object> document, URI issuer) throws Unavailable {
+    if (!issuer.toString().equals(document.get("issuer"))) {
+      throw new Unavailable(
+          "%s says that it is '%s'; the configuration must name it so"
+              .formatted(issuer, document.get("issuer")));
+    }
+    return new Endpoints(
+        address(document, "authorization_endpoint", issuer),
+        address(document, "token_endpoint", issuer),
+        address(document, "jwks_uri", issuer),
+        offered(document, "userinfo_endpoint", issuer),
+        offered(document, "end_session_endpoint", issuer),
+        !(document.get("token_endpoint_auth_methods_supported") instanceof List<?> ways)
+            || ways.contains("client_secret_basic"));
+  }
+
+  private static @Nullable URI offered(Map<String, Object> document, String name, URI issuer)
+      throws Unavailable {
+    return document.containsKey(name) ? address(document, name, issuer) : null;
+  }
+
+  /// An HTTPS issuer must not name a plain HTTP endpoint.
+  private static URI address(Map<String, Object> document, String name, URI issuer)
+      throws Unavailable {
+    if (document.get(name) instanceof String text) {
+      try {
+        var address = URI.create(text);
+        if (address.getHost() != null
+            && ("https".equals(address.getScheme())
+                || String.valueOf(issuer.getScheme()).equals(address.getScheme()))) {
+          return address;
+        }
+      } catch (IllegalArgumentException e) {
+        throw new Unavailable("%s has no address as its '%s'".formatted(issuer, name), e);
+      }
+    }
+    throw new Unavailable("%s names no '%s' that can be asked".formatted(issuer, name));
+  }
+}

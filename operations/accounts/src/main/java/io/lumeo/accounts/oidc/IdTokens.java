@@ -1,0 +1,109 @@
+package io.lumeo.accounts.oidc;
+
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.KeySourceException;
+import com.nimbusds.jose.jwk.source.JWKSource;
+import com.nimbusds.jose.jwk.source.JWKSourceBuilder;
+import com.nimbusds.jose.proc.BadJOSEException;
+import com.nimbusds.jose.proc.JWSVerificationKeySelector;
+import com.nimbusds.jose.proc.SecurityContext;
+import com.nimbusds.jose.util.Resource;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
+import com.nimbusds.jwt.proc.DefaultJWTProcessor;
+import io.lumeo.accounts.oidc.ProviderException.Refused;
+import io.lumeo.accounts.oidc.ProviderException.Unavailable;
+import java.net.MalformedURLException;
+import java.net.URI;
+import java.text.ParseException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Date;
+import java.util.Set;
+
+/// Validates a provider's ID tokens.
+final class IdTokens {
+  /// Asymmetric algorithms only. HMAC and unsigned tokens are rejected, as anyone with the public
+  /// key could forge them.
+  private static final Set<JWSAlgorithm> ALGORITHMS =
+      Set.of(
+          JWSAlgorithm.RS256,
+          JWSAlgorithm.RS384,
+          JWSAlgorithm.RS512,
+          JWSAlgorithm.PS256,
+          JWSAlgorithm.PS384,
+          JWSAlgorithm.PS512,
+          JWSAlgorithm.ES256,
+          JWSAlgorithm.ES384,
+          JWSAlgorithm.ES512);
+
+  /// The allowed clock skew.
+  private static final Duration LEEWAY = Duration.ofSeconds(60);
+
+  private final Client client;
+  private final InstantSource clock;
+  private final JWKSource<SecurityContext> keys;
+
+  /// @param keys the provider's JWK set, refetched when a token names an unknown key. Tokens come
+  ///   straight from the provider, so nobody else can trigger that
+  IdTokens(Client client, URI keys, ProviderRequests http, InstantSource clock) throws Unavailable {
+    this.client = client;
+    this.clock = clock;
+    try {
+      this.keys =
+          JWKSourceBuilder.<SecurityContext>create(
+                  keys.toURL(),
+                  _ -> new Resource(http.get(keys).requireOk().body(), "application/json"))
+              .refreshAheadCache(false)
+              .rateLimited(false)
+              .build();
+    } catch (MalformedURLException e) {
+      throw new Unavailable("%s is no address of keys".formatted(keys), e);
+    }
+  }
+
+  /// The token's claims, if this provider issued it for this client and attempt.
+  JWTClaimsSet check(String token, Attempt attempt) throws ProviderException {
+    var processor = new DefaultJWTProcessor<SecurityContext>();
+    processor.setJWSKeySelector(new JWSVerificationKeySelector<>(ALGORITHMS, keys));
+    processor.setJWTClaimsSetVerifier(new Claims(attempt));
+    try {
+      var claims = processor.process(token, null);
+      requireMadeForUs(claims);
+      return claims;
+    } catch (KeySourceException e) {
+      throw new Unavailable("%s does not show its keys".formatted(client.issuer()), e);
+    } catch (ParseException | BadJOSEException | JOSEException e) {
+      throw new Refused(
+          "the token of %s does not hold: %s".formatted(client.issuer(), e.getMessage()), e);
+    }
+  }
+
+  private final class Claims extends DefaultJWTClaimsVerifier<SecurityContext> {
+    Claims(Attempt attempt) {
+      super(
+          client.id(),
+          new JWTClaimsSet.Builder()
+              .issuer(client.issuer().toString())
+              .claim("nonce", attempt.nonce())
+              .build(),
+          Set.of("sub", "iat", "exp"));
+      setMaxClockSkew((int) LEEWAY.toSeconds());
+    }
+
+    @Override
+    protected Date currentTime() {
+      return Date.from(clock.instant());
+    }
+  }
+
+  /// With several audiences, `azp` must name this client.
+  private void requireMadeForUs(JWTClaimsSet claims) throws Refused {
+    var party = claims.getClaim("azp");
+    if (party == null ? claims.getAudience().size() > 1 : !party.equals(client.id())) {
+      throw new Refused(
+          "the token of %s does not hold: it was made for another".formatted(client.issuer()));
+    }
+  }
+}

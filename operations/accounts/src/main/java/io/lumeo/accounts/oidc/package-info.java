@@ -1,0 +1,2 @@
+/// Authentication by an OpenID Connect provider.
+package io.lumeo.accounts.oidc;

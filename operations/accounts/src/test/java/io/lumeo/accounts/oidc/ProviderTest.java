@@ -1,0 +1,378 @@
+package io.lumeo.accounts.oidc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.accounts.oidc.ProviderException.Refused;
+import io.lumeo.accounts.oidc.ProviderException.Unavailable;
+import io.lumeo.testing.OpenIdProvider;
+import io.lumeo.testing.OpenIdProvider.Signing;
+import io.lumeo.testing.Timeouts;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.net.URLDecoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Logging in by a provider that is as it should be, and by one that is not.
+class ProviderTest {
+  private static final URI BACK = URI.create("https://storage.example.com:9000/log-in");
+  private static final Duration PATIENCE = Timeouts.HANG;
+
+  private final SecureRandom random = new SecureRandom();
+  private OpenIdProvider other;
+  private @Nullable Path authority;
+  private InstantSource time = InstantSource.system();
+  private Duration late = Duration.ZERO;
+  private Provider provider;
+
+  @BeforeEach
+  void start() throws IOException {
+    other = OpenIdProvider.start();
+    provider = provider("groups", PATIENCE);
+  }
+
+  @AfterEach
+  void stop() {
+    other.close();
+  }
+
+  private Provider provider(String groups, Duration patience) {
+    return provider(() -> OpenIdProvider.SECRET, groups, patience);
+  }
+
+  private Provider provider(Client.@Nullable Secret secret, String groups, Duration patience) {
+    var client =
+        new Client(
+            other.issuer(),
+            OpenIdProvider.CLIENT,
+            secret,
+            authority,
+            List.of("profile", "openid"),
+            groups);
+    return new Provider(client, () -> time.instant().plus(late), patience);
+  }
+
+  /// Goes where the browser is sent, and brings back what it is given.
+  private ProviderReply visit(Attempt attempt) throws Exception {
+    try (var browser = HttpClient.newHttpClient()) {
+      var request = HttpRequest.newBuilder(provider.begin(attempt, BACK)).build();
+      var response = browser.send(request, BodyHandlers.ofString());
+      var back = URI.create(response.headers().firstValue("Location").orElseThrow());
+      assertThat(back.toString()).startsWith(BACK + "?");
+      var query = query(back);
+      return new ProviderReply(query.get("state"), query.get("code"), query.get("error"));
+    }
+  }
+
+  private static Map<String, String> query(URI address) {
+    return Arrays.stream(address.getRawQuery().split("&", -1))
+        .map(field -> field.split("=", 2))
+        .collect(
+            Collectors.toMap(
+                pair -> pair[0], pair -> URLDecoder.decode(pair[1], StandardCharsets.UTF_8)));
+  }
+
+  private Identity logIn() throws Exception {
+    var attempt = Attempt.begin(random);
+    return provider.identify(attempt, visit(attempt), BACK);
+  }
+
+  @Test
+  void thePersonIsWhoTheProviderSays() throws Exception {
+    var ada = logIn();
+    assertThat(ada).isEqualTo(new Identity("7", "ada", List.of("staff"), ada.token()));
+  }
+
+  @Test
+  void whatIsNotWantedIsNotAsked() throws Exception {
+    assertThat(other.asked(OpenIdProvider.DISCOVERY)).as("before anybody logs in").isZero();
+
+    logIn();
+    logIn();
+
+    assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(1);
+    assertThat(other.asked(OpenIdProvider.KEYS)).isEqualTo(1);
+    assertThat(other.asked(OpenIdProvider.PERSON)).isZero();
+    late = Duration.ofHours(1);
+    provider.begin(Attempt.begin(random), BACK);
+    assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(2);
+  }
+
+  @Test
+  void theBrowserCarriesNothingByWhichOthersCouldLogIn() throws Exception {
+    var attempt = Attempt.begin(random);
+    var query = query(provider.begin(attempt, BACK));
+
+    assertThat(query)
+        .containsEntry("response_type", "code")
+        .containsEntry("scope", "openid profile")
+        .containsEntry("redirect_uri", BACK.toString())
+        .containsEntry("code_challenge_method", "S256")
+        .containsKeys("state", "nonce");
+    assertThat(query.values()).doesNotContain(attempt.secret(), attempt.verifier());
+    assertThat(attempt.toString()).doesNotContain(attempt.secret());
+  }
+
+  @Test
+  void groupsAreFoundWhereverTheyAre() throws Exception {
+    other.says("groups", "heads");
+    assertThat(logIn().groups()).containsExactly("heads");
+
+    other.says("groups", null);
+    other.saysWhenAsked("groups", List.of("cooks"));
+    assertThat(logIn().groups()).containsExactly("cooks");
+
+    other.says("realm_access", Map.of("roles", List.of("waiters")));
+    provider = provider("realm_access.roles", PATIENCE);
+    assertThat(logIn().groups()).containsExactly("waiters");
+  }
+
+  @Test
+  void aPersonIsCalledByTheBestNameThereIs() throws Exception {
+    other.says("preferred_username", null);
+    other.says("email", "ada@example.com");
+    assertThat(logIn().name()).isEqualTo("ada@example.com");
+    other.says("email", " ");
+    assertThat(logIn().name()).isEqualTo("7");
+  }
+
+  // Browsers that are led astray
+
+  @Test
+  void anAnswerToAnotherAttemptIsNone() throws Exception {
+    var others = visit(Attempt.begin(random));
+
+    assertThatThrownBy(() -> provider.identify(Attempt.begin(random), others, BACK))
+        .isInstanceOf(Refused.class)
+        .hasMessageContaining("not begun in this browser");
+    assertThat(other.asked(OpenIdProvider.TOKEN)).isZero();
+  }
+
+  @Test
+  void aCodeIsGoodOnceAndForWhoAskedForIt() throws Exception {
+    var attempt = Attempt.begin(random);
+    var reply = visit(attempt);
+    provider.identify(attempt, reply, BACK);
+    assertThatThrownBy(() -> provider.identify(attempt, reply, BACK))
+        .isInstanceOf(Refused.class)
+        .hasMessageContaining("does not know this code");
+
+    var stolen = visit(Attempt.begin(random)).code();
+    var thief = Attempt.begin(random);
+    assertThatThrownBy(
+            () -> provider.identify(thief, new ProviderReply(thief.state(), stolen, null), BACK))
+        .as("without the verifier")
+        .isInstanceOf(Refused.class);
+  }
+
+  @Test
+  void whomTheProviderSendsBackWithoutACodeIsToldWhy() throws Exception {
+    other.refuses("access_denied");
+    assertThatThrownBy(this::logIn)
+        .isInstanceOf(Refused.class)
+        .hasMessageEndingWith("access_denied");
+    other.refuses("Call%20555-1234");
+    assertThatThrownBy(this::logIn).hasMessageEndingWith("it does not say why");
+  }
+
+  // Tokens that do not hold
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "RS256")
+  void whatTheProviderHasNotSignedIsNotBelieved(Signing signing) {
+    other.signs(signing);
+    assertThatThrownBy(this::logIn)
+        .isInstanceOf(Refused.class)
+        .hasMessageContaining("does not hold");
+  }
+
+  private void assertRefused(String claim, @Nullable Object value, @Nullable Object right) {
+    other.says(claim, value);
+    assertThatThrownBy(this::logIn)
+        .as("%s: %s", claim, value)
+        .isInstanceOf(Refused.class)
+        .hasMessageContaining("does not hold");
+    other.says(claim, right);
+  }
+
+  @Test
+  void aTokenForAnotherOrFromAnotherIsRefused() throws Exception {
+    assertRefused("aud", "another", OpenIdProvider.CLIENT);
+    assertRefused("aud", List.of("another", OpenIdProvider.CLIENT), OpenIdProvider.CLIENT);
+    assertRefused("azp", "another", null);
+    assertRefused("iss", "https://evil.example", other.issuer().toString());
+    assertRefused("sub", null, "7");
+    assertThat(logIn().subject()).isEqualTo("7");
+  }
+
+  @Test
+  void aTokenOfAnotherAttemptIsRefused() {
+    assertRefused("nonce", "of another", null);
+    assertRefused("nonce", null, null);
+  }
+
+  @Test
+  void aTokenEndsWhenItSaysGiveOrTakeAMinute() throws Exception {
+    var now = Instant.now().getEpochSecond();
+    other.says("exp", now - 30);
+    assertThat(logIn().subject()).isEqualTo("7");
+    assertRefused("exp", now - 90, null);
+    assertRefused("exp", null, null);
+  }
+
+  @Test
+  void whoIsAskedForMustBeWhoLoggedIn() {
+    other.says("groups", null);
+    other.saysWhenAsked("sub", "8");
+    assertThatThrownBy(this::logIn)
+        .isInstanceOf(Refused.class)
+        .hasMessageContaining("two different");
+  }
+
+  @Test
+  void aNewKeyIsLearntWhenATokenNamesIt() throws Exception {
+    logIn();
+    other.changeKey();
+    assertThat(logIn().subject()).isEqualTo("7");
+    assertThat(other.asked(OpenIdProvider.KEYS)).isEqualTo(2);
+  }
+
+  // Providers that are not well
+
+  private void assertUnavailable(String why) {
+    assertThatThrownBy(this::logIn).isInstanceOf(Unavailable.class).hasMessageContaining(why);
+  }
+
+  /// A request that is given up may never arrive, so the provider's count says nothing here.
+  @Test
+  void aProviderThatHangsHoldsUpOnlyTheFirst() {
+    time = InstantSource.fixed(Instant.now());
+    other.hangs();
+    provider = provider("groups", Duration.ofMillis(300));
+    var first = timeoutOfALogIn();
+    assertThat(timeoutOfALogIn()).isSameAs(first);
+    late = Duration.ofSeconds(5);
+    assertThat(timeoutOfALogIn()).isNotSameAs(first);
+  }
+
+  private Throwable timeoutOfALogIn() {
+    return assertThatThrownBy(this::logIn)
+        .isInstanceOf(Unavailable.class)
+        .hasMessageContaining("has not answered within 300 ms")
+        .rootCause()
+        .isInstanceOf(SocketTimeoutException.class)
+        .actual();
+  }
+
+  @Test
+  void aProviderThatFailedIsNotAskedForFiveSeconds() {
+    time = InstantSource.fixed(Instant.now());
+    other.babbles(OpenIdProvider.DISCOVERY, "down");
+    assertUnavailable("something else than JSON");
+    late = Duration.ofMillis(4999);
+    assertUnavailable("something else than JSON");
+    assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(1);
+    late = Duration.ofSeconds(5);
+    assertUnavailable("something else than JSON");
+    assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(2);
+  }
+
+  @Test
+  void aProviderThatIsGoneIsSaidToBe() {
+    other.close();
+    assertUnavailable("cannot be asked");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        OpenIdProvider.DISCOVERY,
+        OpenIdProvider.TOKEN,
+        OpenIdProvider.KEYS,
+      })
+  void nonsenseIsNoAnswer(String path) {
+    other.babbles(path, "<html>Down for maintenance</html>");
+    assertThatThrownBy(this::logIn).isInstanceOf(Unavailable.class);
+  }
+
+  @Test
+  void anEndlessAnswerIsCutOff() {
+    other.babbles(OpenIdProvider.DISCOVERY, " ".repeat(2 << 20));
+    assertUnavailable("cannot be asked");
+  }
+
+  @Test
+  void aDocumentThatLeadsAstrayIsNotFollowed() {
+    var document =
+        """
+        {"issuer": "%s", "authorization_endpoint": "%s/a", "token_endpoint": "%s", "jwks_uri": "%1$s/k"}\
+        """;
+    var issuer = other.issuer().toString();
+    for (var address : List.of("file:///etc/passwd", "ftp://example.com/", "not an address", "")) {
+      other.babbles(OpenIdProvider.DISCOVERY, document.formatted(issuer, issuer, address));
+      assertUnavailable("token_endpoint");
+      late = late.plusSeconds(5);
+    }
+    other.babbles(OpenIdProvider.DISCOVERY, document.formatted("https://evil.example", "", ""));
+    assertUnavailable("says that it is 'https://evil.example'");
+    late = late.plusSeconds(5);
+    other.babbles(OpenIdProvider.DISCOVERY, "{}");
+    assertUnavailable("says that it is 'null'");
+  }
+
+  @Test
+  void aHousesOwnAuthorityIsBelievedWhenItIsNamed(@TempDir Path folder) throws Exception {
+    other.close();
+    other = OpenIdProvider.startWithTls(folder);
+    provider = provider("groups", PATIENCE);
+    assertUnavailable("cannot be asked");
+
+    authority = folder.resolve(OpenIdProvider.CERTIFICATE);
+    provider = provider("groups", PATIENCE);
+    assertThat(provider.begin(Attempt.begin(random), BACK)).hasScheme("https");
+
+    authority = folder.resolve("none");
+    provider = provider("groups", PATIENCE);
+    assertUnavailable("whose certificates it is to believe");
+  }
+
+  @Test
+  void aServerThatTheProviderDoesNotKnowSaysSo() {
+    provider = provider(() -> "another", "groups", PATIENCE);
+    assertUnavailable("does not take this server for its client 'lumeo': invalid_client");
+    provider = provider(null, "groups", PATIENCE);
+    assertUnavailable("invalid_client");
+    provider =
+        provider(
+            () -> {
+              throw new IOException("/etc/lumeo/secret is gone");
+            },
+            "groups",
+            PATIENCE);
+    assertThatThrownBy(this::logIn)
+        .isInstanceOf(Unavailable.class)
+        .hasMessageNotContaining("/etc")
+        .hasRootCauseMessage("/etc/lumeo/secret is gone");
+  }
+}

@@ -1,0 +1,130 @@
+package io.lumeo.agent.change;
+
+import io.lumeo.audit.AuditResult;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
+import java.util.List;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/// The result of one action of a run: a change, a hook, a verification.
+public sealed interface ActionResult {
+
+  /// The result in one sentence.
+  String words();
+
+  /// The action succeeded, or will complete by itself.
+  ///
+  /// @param reclaimedBytes what a trim freed; empty for other actions, or if unknown
+  record Done(Outcome outcome, OptionalLong reclaimedBytes) implements ActionResult {
+    /// The result of anything but a trim.
+    public Done(Outcome outcome) {
+      this(outcome, OptionalLong.empty());
+    }
+
+    /// The result of an action that needed no plan.
+    public Done(Outcome.Result result, String words) {
+      this(new Outcome("", result, List.of(), List.of(words), List.of()));
+    }
+
+    @Override
+    public String words() {
+      return switch (outcome.result()) {
+        case DONE -> joined(outcome.effects(), "done");
+        case UNCHANGED -> joined(outcome.effects(), "it was so already");
+        case DELAYED -> joined(outcome.pending(), "it will be done later");
+        case UNDONE -> joined(outcome.effects(), "it was taken back");
+      };
+    }
+
+    private static String joined(List<String> parts, String otherwise) {
+      return parts.isEmpty() ? otherwise : String.join("; ", parts);
+    }
+  }
+
+  /// The result of a dry run.
+  record Would(Plan plan) implements ActionResult {
+    @Override
+    public String words() {
+      return plan.isEmpty()
+          ? "nothing would change"
+          : "would " + String.join(", ", plan.steps().stream().map(Plan.Step::title).toList());
+    }
+  }
+
+  /// Not done: a Lumeo rule or a guard of the system forbids it.
+  record Refused(String words) implements ActionResult {}
+
+  /// Not done because the object does not support it; not an error.
+  record Unsupported(String words) implements ActionResult {}
+
+  /// It could not be done.
+  ///
+  /// @param uncertain whether some of it may have been done all the same
+  /// @param cause where callers must tell kinds of failure apart, such as damage from an
+  ///   interruption; else null
+  record Failed(String words, boolean uncertain, @Nullable StorageFailure cause)
+      implements ActionResult {
+    /// A failure of no particular kind.
+    public Failed(String words, boolean uncertain) {
+      this(words, uncertain, null);
+    }
+
+    /// A failure that has changed nothing, and keeps its kind.
+    public Failed(StorageFailure cause) {
+      this(cause.getMessage(), false, cause);
+    }
+  }
+
+  /// Whether it succeeded, or would in a dry run.
+  default boolean isGood() {
+    return switch (this) {
+      case Done(var outcome, _) -> outcome.result() != Outcome.Result.UNDONE;
+      case Would _ -> true;
+      case Refused _, Unsupported _, Failed _ -> false;
+    };
+  }
+
+  /// The result for the audit log.
+  default AuditResult auditResult() {
+    return switch (this) {
+      case Done(var outcome, _) ->
+          switch (outcome.result()) {
+            case DONE, UNCHANGED -> AuditResult.DONE;
+            case DELAYED -> AuditResult.PARTIAL;
+            case UNDONE -> AuditResult.FAILED;
+          };
+      case Would _ -> AuditResult.DRY_RUN;
+      case Refused _, Unsupported _ -> AuditResult.REFUSED;
+      case Failed(_, var uncertain, _) -> uncertain ? AuditResult.PARTIAL : AuditResult.FAILED;
+    };
+  }
+
+  /// The result of a failure before anything was changed.
+  static ActionResult notBegun(StorageFailure failure) {
+    return of(failure) instanceof Refused refused
+        ? refused
+        : new Failed(failure.getMessage(), false);
+  }
+
+  /// The result of a failure to apply a plan.
+  static ActionResult of(StorageFailure failure) {
+    var reason = failure.getMessage();
+    return switch (failure) {
+      case StorageFailure.Refused _,
+          StorageFailure.OutOfSpace _,
+          StorageFailure.Unsupported _,
+          StorageFailure.NotFound _ ->
+          new Refused(reason);
+      case StorageFailure.Moved _, StorageFailure.Busy _, StorageFailure.Denied _ ->
+          new Failed(reason, false);
+      case StorageFailure.CommandFailed _,
+          StorageFailure.TimedOut _,
+          StorageFailure.Unreachable _,
+          StorageFailure.Partial _,
+          StorageFailure.Cancelled _ ->
+          new Failed(reason, true);
+    };
+  }
+}

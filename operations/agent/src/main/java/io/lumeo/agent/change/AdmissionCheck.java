@@ -1,0 +1,25 @@
+package io.lumeo.agent.change;
+
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.plan.Change;
+
+/// Admission check of a change by the owner's rules, as opposed to the system's own.
+@FunctionalInterface
+public interface AdmissionCheck {
+
+  /// Checks a change before it is planned.
+  Verdict judge(StorageSystem system, Change change) throws StorageFailure;
+
+  /// Whether it may be made.
+  sealed interface Verdict {}
+
+  /// The change is allowed.
+  record Open() implements Verdict {}
+
+  /// The change is allowed with a warning.
+  record Warned(String reason) implements Verdict {}
+
+  /// The change is refused.
+  record Closed(String reason) implements Verdict {}
+}

@@ -1,0 +1,385 @@
+package io.lumeo.agent.change;
+
+import static io.lumeo.audit.AuditEntry.BEGIN;
+
+import io.lumeo.agent.process.ProcessIdentity;
+import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditQuery;
+import io.lumeo.audit.AuditRecord;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.common.Sha256;
+import io.lumeo.state.Database;
+import io.lumeo.state.StateException;
+import io.lumeo.storage.plan.Difference;
+import io.lumeo.storage.plan.Plan;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jdbi.v3.core.Handle;
+import org.jspecify.annotations.Nullable;
+
+/// Writes changes to the audit log: an intent line before each, an outcome line after it, and one
+/// line for each refusal or dry run.
+///
+/// A change without its outcome line is *open*. For crash recovery it is noted in the state file
+/// before the intent and removed after the outcome. The note names the process, since a live
+/// process closes its own changes.
+///
+/// Safe for use by several threads.
+public final class ChangeRecorder {
+
+  private static final String COMPONENT = "ledger";
+  private static final List<String> SCRIPTS =
+      List.of(
+          """
+          CREATE TABLE ledger_open (
+            plan TEXT PRIMARY KEY,
+            hash TEXT NOT NULL,
+            system TEXT NOT NULL,
+            pool TEXT NOT NULL,
+            sequence INTEGER NOT NULL,
+            actor TEXT NOT NULL,
+            source TEXT NOT NULL,
+            verb TEXT NOT NULL,
+            targets TEXT NOT NULL
+          );
+          CREATE TABLE ledger_holder (
+            plan TEXT PRIMARY KEY,
+            process INTEGER NOT NULL,
+            started INTEGER NOT NULL
+          ) WITHOUT ROWID;
+          CREATE TABLE ledger_end (
+            plan TEXT PRIMARY KEY,
+            sequence INTEGER NOT NULL
+          ) WITHOUT ROWID;
+          """);
+
+  /// For how many plans the outcome line is indexed.
+  private static final int ENDS_KEPT = 1000;
+
+  /// Pruning costs more than a write, so it runs once in so many lines. The number is odd because
+  /// every other line is an outcome.
+  private static final int ENDS_FORGOTTEN_EVERY = 99;
+
+  private final AuditLog audit;
+  private final Database database;
+
+  /// The plans that this process is applying.
+  private final Set<String> underWay;
+
+  /// The person who triggered scheduled work by hand, or null.
+  private final @Nullable String person;
+
+  /// A change whose end is not recorded.
+  ///
+  /// @param plan the plan's id
+  /// @param hash what its lines have in common
+  /// @param pool whose sequence was `sequence` before
+  public record Open(Intent intent, String plan, String hash, String pool, long sequence) {
+    /// Whether it is a read-only inspection.
+    boolean isRead() {
+      return pool.isEmpty();
+    }
+  }
+
+  private ChangeRecorder(
+      AuditLog audit, Database database, Set<String> underWay, @Nullable String person) {
+    this.audit = audit;
+    this.database = database;
+    this.underWay = underWay;
+    this.person = person;
+  }
+
+  /// Opens an agent's recorder.
+  ///
+  /// @throws StateException if a newer program wrote the state file
+  public static ChangeRecorder open(AuditLog audit, Database database) throws StateException {
+    database.migrate(COMPONENT, SCRIPTS);
+    return new ChangeRecorder(audit, database, ConcurrentHashMap.newKeySet(), null);
+  }
+
+  /// The same recorder for manual runs: its lines name the person instead of a schedule.
+  ///
+  /// @param person the actor name: `uid:0`
+  public ChangeRecorder askedBy(String person) {
+    return new ChangeRecorder(audit, database, underWay, person);
+  }
+
+  /// Which disk is too full for the record, if one is.
+  Optional<String> shortage() {
+    return audit.reserve().shortage();
+  }
+
+  private Intent named(Intent intent) {
+    return person == null ? intent : intent.by(person);
+  }
+
+  /// Records that a plan is about to be applied.
+  ///
+  /// @throws IOException if that is not durable; then it must not be applied
+  Open begin(Intent intent, Plan plan, String reason) throws IOException {
+    var open = new Open(named(intent), plan.id(), hash(plan), plan.pool(), plan.sequence());
+    remember(open);
+    try {
+      audit.begin(intentLine(open, reason).changed(before(open), new TreeMap<>()));
+    } catch (IOException e) {
+      write(handle -> forget(handle, open));
+      throw e;
+    }
+    return open;
+  }
+
+  /// Records the start of an inspection or a copy, which has no plan since it changes nothing for
+  /// good.
+  ///
+  /// @param object what is read, in one word; only one read of it is tracked at a time
+  /// @throws IOException if that is not durable; then it must not be done
+  public Open beginRead(Intent intent, String object, String reason) throws IOException {
+    var open = new Open(named(intent), "look-" + object, "", "", -1);
+    underWay.add(open.plan());
+    try {
+      remember(open);
+      audit.begin(intentLine(open, reason));
+    } catch (IOException e) {
+      underWay.remove(open.plan());
+      throw e;
+    }
+    return open;
+  }
+
+  /// Records the outcome of an inspection or a copy.
+  ///
+  /// @throws IOException if that is not durable; then it stays open
+  public void endRead(Open look, AuditResult result, String reason) throws IOException {
+    try {
+      audit.end(List.of(line(look.intent(), result, reason)));
+      write(handle -> forget(handle, look));
+    } finally {
+      underWay.remove(look.plan());
+    }
+  }
+
+  /// Records that something without a plan is about to be done.
+  ///
+  /// @throws IOException if that is not durable; then it must not be done
+  public PendingChange announce(Intent intent, String reason) throws IOException {
+    return PendingChange.begin(audit, line(intent, AuditResult.DONE, reason));
+  }
+
+  /// Builds the audit entry for an intent's outcome. Nothing is written.
+  public AuditEntry line(Intent intent, AuditResult result, String reason) {
+    return AuditEntry.of(intent.actor(), named(intent).source(), intent.verb(), result, reason)
+        .onSystem(intent.system())
+        .about(intent.targets(), "")
+        .changed(name(intent), new TreeMap<>());
+  }
+
+  private static SortedMap<String, String> name(Intent intent) {
+    return new TreeMap<>(intent.name().isEmpty() ? Map.of() : Map.of("name", intent.name()));
+  }
+
+  private void remember(Open open) throws IOException {
+    var intent = open.intent();
+    audit.admit(intent.verb());
+    var holder = ProcessIdentity.self();
+    write(handle -> {
+      forget(handle, open);
+      handle.execute(
+          "INSERT INTO ledger_holder VALUES (?, ?, ?)",
+          open.plan(),
+          holder.id(),
+          holder.startTicks());
+      return handle.execute(
+          "INSERT INTO ledger_open VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
+          open.plan(),
+          open.hash(),
+          intent.system(),
+          open.pool(),
+          open.sequence(),
+          intent.actor(),
+          intent.source(),
+          intent.verb(),
+          String.join("\n", intent.targets()));
+    });
+  }
+
+  /// Records the outcome of a plan that was applied, with the sizes before and after.
+  ///
+  /// @param fields what else to keep of a person's change
+  /// @throws IOException if that is not durable; then it stays open
+  void end(
+      Open open, String reason, ChangeService.Execution execution, @Nullable ChangeFields fields)
+      throws IOException {
+    var line = outcomeLine(open, execution.result().auditResult(), reason);
+    if (!(execution.result() instanceof ActionResult.Done(var outcome, var reclaimedBytes))) {
+      end(open, line.ran(execution.commands(), execution.took(), Optional.empty()));
+      return;
+    }
+    var before = text(outcome.difference().before());
+    before.putAll(line.before());
+    var after = text(outcome.difference().after());
+    after.put("volumes", String.join(" ", outcome.volumes()));
+    after.put("result", outcome.result().name());
+    reclaimedBytes.ifPresent(bytes -> after.put(TrimGain.RECLAIMED, String.valueOf(bytes)));
+    var done =
+        line.ran(execution.commands(), execution.took(), Optional.ofNullable(outcome.backup()))
+            .changed(before, after);
+    end(open, fields == null ? done : fields.addedTo(done, outcome));
+  }
+
+  /// Records the outcome of a plan whose end nobody saw.
+  void end(Open open, AuditResult result, String reason) throws IOException {
+    end(open, outcomeLine(open, result, reason));
+  }
+
+  private void end(Open open, AuditEntry outcome) throws IOException {
+    var line = audit.end(List.of(outcome));
+    write(handle -> {
+      handle.execute(
+          "INSERT INTO ledger_end VALUES (?, ?)"
+              + " ON CONFLICT (plan) DO UPDATE SET sequence = excluded.sequence",
+          open.plan(),
+          line.sequence());
+      if (line.sequence() % ENDS_FORGOTTEN_EVERY == 0) {
+        handle.execute(
+            "DELETE FROM ledger_end WHERE plan <="
+                + " (SELECT plan FROM ledger_end ORDER BY plan DESC LIMIT 1 OFFSET ?)",
+            ENDS_KEPT);
+      }
+      return forget(handle, open);
+    });
+  }
+
+  /// The outcome line of a recent plan, if it has ended.
+  public Optional<AuditRecord> endOf(String plan) {
+    return database
+        .read(handle ->
+            handle
+                .select("SELECT sequence FROM ledger_end WHERE plan = ?", plan)
+                .mapTo(Long.class)
+                .findOne())
+        .flatMap(sequence -> audit.find(AuditQuery.only(sequence)).stream().findFirst());
+  }
+
+  private static int forget(Handle handle, Open open) {
+    handle.execute("DELETE FROM ledger_holder WHERE plan = ?", open.plan());
+    return handle.execute("DELETE FROM ledger_open WHERE plan = ?", open.plan());
+  }
+
+  /// Records an event that changed nothing: a refusal, a failure to plan, a dry run.
+  ///
+  /// @throws IOException if that is not durable
+  public void note(Intent intent, AuditResult result, String reason) throws IOException {
+    audit.append(line(intent, result, reason));
+  }
+
+  /// The same for an attempt that failed, with the commands that were run.
+  void note(Intent intent, String reason, ChangeService.Execution failed) throws IOException {
+    var line = line(intent, AuditResult.FAILED, reason);
+    audit.append(line.ran(failed.commands(), failed.took(), Optional.empty()));
+  }
+
+  /// The changes of a host whose end is not recorded, those under way included, oldest first.
+  public List<Open> open(String system) {
+    return database.read(handle ->
+        handle
+            .select("SELECT * FROM ledger_open WHERE system = ? ORDER BY plan", system)
+            .map((row, context) ->
+                new Open(
+                    new Intent(
+                        row.getString("actor"),
+                        row.getString("source"),
+                        row.getString("verb"),
+                        row.getString("system"),
+                        row.getString("targets").lines().toList()),
+                    row.getString("plan"),
+                    row.getString("hash"),
+                    row.getString("pool"),
+                    row.getLong("sequence")))
+            .list());
+  }
+
+  /// Marks a plan as being applied until the result is closed, so that recovery leaves it alone.
+  UnderWay applying(Plan plan) {
+    underWay.add(plan.id());
+    return () -> underWay.remove(plan.id());
+  }
+
+  /// The time in which a plan is applied.
+  @FunctionalInterface
+  interface UnderWay extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  /// The plans that are being applied now, by this process or another.
+  Set<String> underWay() {
+    var all = new HashSet<>(underWay);
+    all.addAll(elsewhere());
+    return all;
+  }
+
+  /// The plans that another process is applying now.
+  Set<String> elsewhere() {
+    return database.read(handle ->
+        handle
+            .select("SELECT plan, process, started FROM ledger_holder")
+            .map((row, context) ->
+                Map.entry(
+                    row.getString("plan"),
+                    new ProcessIdentity(row.getLong("process"), row.getLong("started"))))
+            .stream()
+            .filter(entry -> entry.getValue().isElsewhere())
+            .map(Map.Entry::getKey)
+            .collect(Collectors.toUnmodifiableSet()));
+  }
+
+  private void write(Function<Handle, Integer> change) throws IOException {
+    try {
+      database.write(change);
+    } catch (RuntimeException e) {
+      throw new IOException(
+          "the state file %s takes no changes: %s; nothing is done until it does"
+              .formatted(database, e.getMessage()),
+          e);
+    }
+  }
+
+  private AuditEntry intentLine(Open open, String reason) {
+    var intent = open.intent();
+    return line(intent.as(BEGIN + intent.verb()), AuditResult.DONE, reason)
+        .about(intent.targets(), open.hash());
+  }
+
+  private AuditEntry outcomeLine(Open open, AuditResult result, String reason) {
+    return line(open.intent(), result, reason)
+        .about(open.intent().targets(), open.hash())
+        .changed(before(open), new TreeMap<>());
+  }
+
+  private static SortedMap<String, String> before(Open open) {
+    var fields = name(open.intent());
+    fields.put(Difference.SEQUENCE, String.valueOf(open.sequence()));
+    return fields;
+  }
+
+  private static SortedMap<String, String> text(Map<String, Long> figures) {
+    var texts = new TreeMap<String, String>();
+    figures.forEach((name, figure) -> texts.put(name, String.valueOf(figure)));
+    return texts;
+  }
+
+  /// SHA-256 of the whole plan: equal only for plans that do the same.
+  static String hash(Plan plan) {
+    return Sha256.hex(plan.toString());
+  }
+}

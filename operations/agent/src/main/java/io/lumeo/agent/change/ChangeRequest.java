@@ -1,0 +1,93 @@
+package io.lumeo.agent.change;
+
+import io.lumeo.common.Progress;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.PlanView;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/// A request to [ChangeService]: which system, who asks, what for, and on what terms. For one
+/// thread.
+public final class ChangeRequest {
+  final StorageSystem system;
+  final Author author;
+  final @Nullable Change change;
+  final @Nullable Wish wish;
+  Progress progress = Progress.none();
+  private @Nullable Long sequence;
+  @Nullable String verb;
+  private @Nullable Confirmation confirmation;
+
+  /// Builds the change from the system's [outline][StorageSystem#outline], e.g. by resolving names.
+  @FunctionalInterface
+  public interface Wish {
+    Change of(Inventory inventory) throws StorageFailure, IOException;
+  }
+
+  /// Sees each plan right before it is applied, and throws to stop it. Not called in a dry run.
+  @FunctionalInterface
+  public interface Confirmation {
+    /// Confirms a plan.
+    ///
+    /// @return whether a person has agreed to this very plan: no other is then made in its place
+    boolean confirm(PlanView plan) throws StorageFailure, IOException;
+  }
+
+  /// A change that is known already. The first plan is made from the system's last look.
+  public ChangeRequest(StorageSystem system, Author author, Change change) {
+    this(system, author, change, null);
+  }
+
+  /// A change that depends on what the system holds. The wish is asked again for every plan.
+  public ChangeRequest(StorageSystem system, Author author, Wish wish) {
+    this(system, author, null, wish);
+  }
+
+  private ChangeRequest(
+      StorageSystem system, Author author, @Nullable Change change, @Nullable Wish wish) {
+    this.system = system;
+    this.author = author;
+    this.change = change;
+    this.wish = wish;
+  }
+
+  /// Reports progress to `listener`, which may also cancel.
+  public ChangeRequest reportingTo(Progress listener) {
+    progress = listener;
+    return this;
+  }
+
+  /// Fails with [StorageFailure.Moved] unless the pool is at the sequence that a dry run showed.
+  public ChangeRequest atSequence(long expected) {
+    sequence = expected;
+    return this;
+  }
+
+  /// Records it under this verb instead of the one that is derived from the change.
+  public ChangeRequest recordedAs(String auditVerb) {
+    verb = auditVerb;
+    return this;
+  }
+
+  /// Shows each plan to `hook` before it is applied.
+  public ChangeRequest confirmedBy(Confirmation hook) {
+    confirmation = hook;
+    return this;
+  }
+
+  /// Checks the expected sequence and asks for confirmation.
+  ///
+  /// @return whether the caller wants this plan and no other
+  boolean confirm(ChangeResult planned) throws StorageFailure, IOException {
+    var found = planned.plan().sequence();
+    if (sequence != null && sequence != found) {
+      throw new StorageFailure.Moved(
+          "%s has changed since the plan was made: it was at sequence %d and is at %d; look at the plan again"
+              .formatted(system.name(), sequence, found));
+    }
+    return (confirmation != null && confirmation.confirm(planned.view())) || sequence != null;
+  }
+}

@@ -1,0 +1,18 @@
+package io.lumeo.agent.change;
+
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.PlanView;
+import java.util.Optional;
+
+/// The plan of a [ChangeRequest] and its outcome.
+///
+/// @param inventory what the plan was made from, if the request had a wish
+/// @param outcome empty in a dry run
+public record ChangeResult(Plan plan, Optional<Inventory> inventory, Optional<Outcome> outcome) {
+  /// The plan as a dry run prints it. What it takes away is known only with an inventory.
+  public PlanView view() {
+    return inventory.map(seen -> PlanView.of(plan, seen)).orElseGet(() -> PlanView.of(plan));
+  }
+}

@@ -1,0 +1,523 @@
+package io.lumeo.agent.change;
+
+import io.lumeo.agent.InstrumentedCommands;
+import io.lumeo.agent.process.TimeSource;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.audit.Executed;
+import io.lumeo.common.Progress;
+import io.lumeo.common.json.Records;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.Purpose;
+import io.lumeo.storage.plan.UnfinishedPlan;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The one way to change storage, for commands, REST, policies and the agent:
+///
+/// ```text
+/// guards -> plan -> dry run ends here -> confirm -> record -> apply -> record -> announce
+///            ^                                                  |
+///            +------------- the pool has moved -----------------+
+/// ```
+///
+/// A new service has no audit record, guards or listeners. Services derived from it share its
+/// listeners. Safe for use by several threads.
+public final class ChangeService {
+  /// How often a change is planned when the pool changes concurrently.
+  private static final int ATTEMPTS = 3;
+
+  private final TimeSource time;
+  private final List<Listener> listeners;
+  private final @Nullable RecorderSource recorders;
+  private final AdmissionCheck gate;
+  private final boolean isDry;
+
+  /// Notified of every applied plan, also a failed one, on the thread that applied it.
+  @FunctionalInterface
+  public interface Listener {
+    /// Must neither block nor throw.
+    ///
+    /// @param isInDoubt whether the plan may be half done, or its end is not recorded
+    void changed(Plan plan, boolean isInDoubt);
+  }
+
+  /// Opens the audit record for one change.
+  @FunctionalInterface
+  public interface RecorderSource {
+    OpenRecorder open() throws IOException;
+
+    /// Whether the next change of a system is left to somebody else to record.
+    default boolean skips(StorageSystem system) {
+      return false;
+    }
+
+    /// Which disk is too full for the record, if one is.
+    default Optional<String> shortage() {
+      return Optional.empty();
+    }
+  }
+
+  /// The audit record while it is open.
+  @FunctionalInterface
+  public interface OpenRecorder extends AutoCloseable {
+    ChangeRecorder recorder();
+
+    @Override
+    default void close() throws IOException {}
+  }
+
+  public ChangeService(TimeSource time) {
+    this(time, new CopyOnWriteArrayList<>(), null, (_, _) -> new AdmissionCheck.Open(), false);
+  }
+
+  private ChangeService(
+      TimeSource time,
+      List<Listener> listeners,
+      @Nullable RecorderSource recorders,
+      AdmissionCheck gate,
+      boolean isDry) {
+    this.time = time;
+    this.listeners = listeners;
+    this.recorders = recorders;
+    this.gate = gate;
+    this.isDry = isDry;
+  }
+
+  /// The same, recording with a recorder that stays open.
+  public ChangeService recordedIn(ChangeRecorder recorder) {
+    return recordedIn(recorder, _ -> false);
+  }
+
+  /// The same, except for the systems that it [skips][RecorderSource#skips].
+  public ChangeService recordedIn(ChangeRecorder recorder, Predicate<StorageSystem> skipped) {
+    return recordedIn(
+        new RecorderSource() {
+          @Override
+          public OpenRecorder open() {
+            return () -> recorder;
+          }
+
+          @Override
+          public boolean skips(StorageSystem system) {
+            return skipped.test(system);
+          }
+
+          @Override
+          public Optional<String> shortage() {
+            return recorder.shortage();
+          }
+        });
+  }
+
+  /// The same, recording with a recorder that is opened only when there is a line to write.
+  public ChangeService recordedIn(RecorderSource source) {
+    return new ChangeService(time, listeners, source, gate, isDry);
+  }
+
+  /// The same, with the owner's rules. The system's own guards always hold.
+  public ChangeService guardedBy(AdmissionCheck rules) {
+    return new ChangeService(time, listeners, recorders, rules, isDry);
+  }
+
+  /// The same; if `dry`, it plans and changes nothing.
+  public ChangeService dryRun(boolean dry) {
+    return new ChangeService(time, listeners, recorders, gate, dry);
+  }
+
+  public boolean isDry() {
+    return isDry;
+  }
+
+  public void subscribe(Listener listener) {
+    listeners.add(listener);
+  }
+
+  /// Makes a change and throws on failure. Since the caller sees errors, only applied plans and
+  /// refusals by the owner's rules are recorded, under a verb derived from the change.
+  ///
+  /// @throws StorageFailure also if it cannot be recorded: `Refused` before, `Partial` afterwards
+  /// @throws IOException from the request's wish or confirmation only
+  public ChangeResult change(ChangeRequest request) throws StorageFailure, IOException {
+    var system = request.system;
+    var wish = request.wish;
+    for (var attempt = 1; ; attempt++) {
+      var seen = wish == null ? Optional.<Inventory>empty() : Optional.of(system.outline());
+      var change = wish == null ? Objects.requireNonNull(request.change) : wish.of(seen.get());
+      var derived = ChangeVerbs.intent(request.author, system.name(), change, seen);
+      var intent = request.verb == null ? derived : derived.as(request.verb);
+      var verdict = gate.judge(system, change);
+      if (verdict instanceof AdmissionCheck.Closed(var reason) && !isDry) {
+        recordRefusal(intent, "%s: %s".formatted(request.author.reason(), reason));
+      }
+      var plan = plan(system, change, verdict, seen.isPresent() || attempt == 1);
+      if (seen.isPresent() && isResizeStale(system, plan, seen.get())) {
+        if (attempt < ATTEMPTS) {
+          continue;
+        }
+        throw new StorageFailure.Moved(
+            "others keep changing the size of the volume; look at it and resize again");
+      }
+      var planned = new ChangeResult(plan, seen, Optional.empty());
+      if (isDry) {
+        return planned;
+      }
+      var isPlanSeen = request.confirm(planned);
+      try {
+        var outcome =
+            plan.isEmpty()
+                ? unchanged(plan, List.of())
+                : applyOrThrow(
+                    system,
+                    request.author,
+                    intent,
+                    plan,
+                    seen,
+                    () -> system.apply(plan, request.progress));
+        return new ChangeResult(plan, seen, Optional.of(outcome));
+      } catch (StorageFailure.Moved moved) {
+        if (isPlanSeen || attempt == ATTEMPTS) {
+          throw moved;
+        }
+      }
+    }
+  }
+
+  /// The same for a change that needs no wish and no confirmation. Not for a dry run.
+  public Outcome change(StorageSystem system, Author author, Change change) throws StorageFailure {
+    try {
+      return change(new ChangeRequest(system, author, change)).outcome().orElseThrow();
+    } catch (IOException e) {
+      throw new AssertionError("only a wish or a confirmation throws this", e);
+    }
+  }
+
+  /// Makes a change for an unattended run that continues after failures. Every result is recorded:
+  /// also a dry run, a failure to plan, and nothing to do.
+  ///
+  /// @throws IOException if it cannot be recorded; if before the change, nothing was done
+  public ActionResult attempt(
+      StorageSystem system, Intent intent, Change change, String reason, Progress progress)
+      throws IOException {
+    for (var attempt = 1; ; attempt++) {
+      Plan plan;
+      try {
+        plan = plan(system, change, gate.judge(system, change), attempt == 1);
+      } catch (StorageFailure failure) {
+        return notApplied(intent, reason, ActionResult.notBegun(failure));
+      } catch (RuntimeException bug) {
+        var words = "%s cannot plan: %s".formatted(system.name(), bug);
+        return notApplied(intent, reason, new ActionResult.Failed(words, false));
+      }
+      if (isDry) {
+        return notApplied(intent, reason, new ActionResult.Would(plan));
+      }
+      if (plan.isEmpty()) {
+        return notApplied(intent, reason, new ActionResult.Done(unchanged(plan, plan.notes())));
+      }
+      var why = Stream.concat(Stream.of(reason), warnings(plan)).collect(Collectors.joining("; "));
+      var purpose = new Purpose(intent.verb(), "%s: %s".formatted(intent.actor(), why));
+      var applied =
+          apply(system, intent, plan, why, null, () -> purpose.apply(system, plan, progress));
+      if (!(applied.thrown() instanceof StorageFailure.Moved) || attempt == ATTEMPTS) {
+        return applied.result();
+      }
+    }
+  }
+
+  /// Records that a rule forbids what a run wanted.
+  public ActionResult refuse(Intent intent, String reason) throws IOException {
+    return note(intent, new ActionResult.Refused(reason), reason);
+  }
+
+  /// Records that a run leaves something to somebody else.
+  public ActionResult skip(Intent intent, String reason) throws IOException {
+    return note(intent, new ActionResult.Done(Outcome.Result.UNCHANGED, reason), reason);
+  }
+
+  /// A change that has no plan, such as one of the nodes of a cluster.
+  @FunctionalInterface
+  public interface Unplanned<T> {
+    T run() throws StorageFailure;
+  }
+
+  /// Makes such a change between its two audit lines. Not for a dry run.
+  ///
+  /// @throws StorageFailure also if it cannot be recorded: `Refused` before, `Partial` afterwards
+  public <T> T perform(Intent intent, String reason, Unplanned<T> change) throws StorageFailure {
+    if (recorders == null) {
+      return change.run();
+    }
+    var isBegun = false;
+    try (var open = recorders.open()) {
+      var recorder = open.recorder();
+      var pending = recorder.announce(intent, reason);
+      isBegun = true;
+      try {
+        var result = change.run();
+        pending.end(List.of(recorder.line(intent, AuditResult.DONE, reason)));
+        return result;
+      } catch (StorageFailure failure) {
+        var words = "%s; %s".formatted(reason, failure.getMessage());
+        pending.end(List.of(recorder.line(intent, ActionResult.of(failure).auditResult(), words)));
+        throw failure;
+      }
+    } catch (IOException e) {
+      throw isBegun
+          ? new StorageFailure.Partial(
+              "%s has ended, and its end could not be recorded: %s"
+                  .formatted(intent.verb(), e.getMessage()),
+              e)
+          : notRecorded(e);
+    }
+  }
+
+  /// Finishes an interrupted plan. Not for a dry run.
+  public Outcome finish(StorageSystem system, Author author, UnfinishedPlan half, Progress progress)
+      throws StorageFailure {
+    return settle(system, author, "plan.finish", half.plan(), () -> system.finish(half, progress));
+  }
+
+  /// Undoes an interrupted plan. Not for a dry run.
+  public Outcome undo(StorageSystem system, Author author, UnfinishedPlan half, Progress progress)
+      throws StorageFailure {
+    return settle(system, author, "plan.undo", half.plan(), () -> system.undo(half, progress));
+  }
+
+  private Outcome settle(StorageSystem system, Author author, String verb, Plan plan, Work work)
+      throws StorageFailure {
+    if (isDry) {
+      throw new IllegalStateException("a dry run cannot %s %s".formatted(verb, plan.id()));
+    }
+    var intent = ChangeVerbs.intent(author, system.name(), plan.change(), Optional.empty());
+    return applyOrThrow(system, author, intent.as(verb), plan, Optional.empty(), work);
+  }
+
+  /// A plan from the last look is safe: the system looks again under its lock before it applies.
+  private static Plan plan(
+      StorageSystem system, Change change, AdmissionCheck.Verdict verdict, boolean isLookFresh)
+      throws StorageFailure {
+    if (verdict instanceof AdmissionCheck.Closed(var reason)) {
+      throw new StorageFailure.Refused(reason);
+    }
+    var plan = isLookFresh ? system.planFromLastLook(change) : system.plan(change);
+    return verdict instanceof AdmissionCheck.Warned(var reason) ? warned(plan, reason) : plan;
+  }
+
+  /// Whether a volume was resized between the wish and its plan. The wish may have added to the
+  /// size that it saw, and then the other's addition would be lost.
+  private static boolean isResizeStale(StorageSystem system, Plan plan, Inventory seen)
+      throws StorageFailure {
+    var uuid =
+        switch (plan.change()) {
+          case Change.ExtendVolume extend -> extend.volume();
+          case Change.ShrinkVolume shrink -> shrink.volume();
+          default -> null;
+        };
+    if (uuid == null
+        || seen.pool(plan.pool()).filter(pool -> pool.sequence() == plan.sequence()).isPresent()) {
+      return false;
+    }
+    var before = seen.volume(uuid).map(Volume::sizeBytes);
+    return !before.equals(system.outline().volume(uuid).map(Volume::sizeBytes));
+  }
+
+  private static Plan warned(Plan plan, String reason) {
+    return Records.with(
+        plan, "warnings", Stream.concat(plan.warnings().stream(), Stream.of(reason)).toList());
+  }
+
+  private static Stream<String> warnings(Plan plan) {
+    return plan.warnings().stream().map(warning -> "warning: " + warning);
+  }
+
+  private static Outcome unchanged(Plan plan, List<String> effects) {
+    return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), effects, List.of());
+  }
+
+  /// Applies a person's plan. Its steps say what is done, where a run gives a reason.
+  private Outcome applyOrThrow(
+      StorageSystem system,
+      Author author,
+      Intent intent,
+      Plan plan,
+      Optional<Inventory> seen,
+      Work work)
+      throws StorageFailure {
+    var reason =
+        Stream.concat(plan.steps().stream().map(Plan.Step::title), warnings(plan))
+            .collect(Collectors.joining(", ", author.reason() + ": ", ""));
+    try {
+      return apply(system, intent, plan, reason, new ChangeFields(plan.change(), seen), work)
+          .outcome();
+    } catch (EndNotRecorded e) {
+      throw new StorageFailure.Partial(
+          "plan %s has ended, and its end could not be recorded: %s; an agent will note that when it starts"
+              .formatted(plan.id(), e.getMessage()),
+          e);
+    } catch (IOException e) {
+      throw notRecorded(e);
+    }
+  }
+
+  /// Applies a plan between its two audit lines, and announces it.
+  ///
+  /// @param fields what the record keeps of a person's change; null for a run
+  /// @throws IOException if it cannot be recorded; only with [EndNotRecorded] was anything done
+  private Execution apply(
+      StorageSystem system,
+      Intent intent,
+      Plan plan,
+      String reason,
+      @Nullable ChangeFields fields,
+      Work work)
+      throws IOException {
+    var isBegun = false;
+    var isInDoubt = true;
+    try {
+      Execution execution;
+      if (recorders == null || recorders.skips(system)) {
+        isBegun = true;
+        execution = execute(system, plan, fields == null, work);
+      } else {
+        try (var open = recorders.open();
+            var _ = open.recorder().applying(plan)) {
+          var begun = open.recorder().begin(intent, plan, reason);
+          isBegun = true;
+          execution = execute(system, plan, true, work);
+          var words = "%s; %s".formatted(reason, execution.result().words());
+          open.recorder().end(begun, words, execution, fields);
+        }
+      }
+      isInDoubt = execution.result() instanceof ActionResult.Failed failed && failed.uncertain();
+      return execution.alsoWith(warnings(plan).toList());
+    } catch (IOException e) {
+      throw isBegun ? new EndNotRecorded(e) : e;
+    } finally {
+      if (isBegun) {
+        announce(plan, isInDoubt);
+      }
+    }
+  }
+
+  /// Calls the driver and captures its commands.
+  ///
+  /// @param measuresTrim whether to find out what a trim reclaims, which costs two inventories
+  Execution execute(StorageSystem system, Plan plan, boolean measuresTrim, Work work) {
+    var transcript = new InstrumentedCommands.Transcript(plan);
+    var gain =
+        measuresTrim && plan.change() instanceof Change.Trim(var volume)
+            ? new TrimGain(system, volume)
+            : null;
+    var began = time.nanos();
+    ActionResult result;
+    Exception thrown = null;
+    try {
+      var outcome = transcript.<Outcome, StorageFailure>during(work::run);
+      result = gain == null ? new ActionResult.Done(outcome) : gain.of(outcome);
+    } catch (StorageFailure failure) {
+      result = ActionResult.of(failure);
+      thrown = failure;
+    } catch (RuntimeException bug) {
+      // The next poll shows what the driver did.
+      result =
+          new ActionResult.Failed("%s ended unexpectedly: %s".formatted(system.name(), bug), true);
+      thrown = bug;
+    }
+    return new Execution(
+        result, thrown, transcript.lines(), Duration.ofNanos(time.nanos() - began));
+  }
+
+  /// Tells the listeners of a plan that was applied.
+  void announce(Plan plan, boolean isInDoubt) {
+    listeners.forEach(listener -> listener.changed(plan, isInDoubt));
+  }
+
+  private ActionResult notApplied(Intent intent, String reason, ActionResult result)
+      throws IOException {
+    return note(intent, result, "%s; %s".formatted(reason, result.words()));
+  }
+
+  private ActionResult note(Intent intent, ActionResult result, String reason) throws IOException {
+    if (recorders != null) {
+      try (var open = recorders.open()) {
+        open.recorder().note(intent, isDry ? AuditResult.DRY_RUN : result.auditResult(), reason);
+      }
+    }
+    return result;
+  }
+
+  private void recordRefusal(Intent intent, String reason) throws StorageFailure {
+    try {
+      refuse(intent, reason);
+    } catch (IOException e) {
+      throw notRecorded(e);
+    }
+  }
+
+  private StorageFailure notRecorded(IOException e) {
+    var refusal = "nothing was done, as it could not be recorded: ";
+    var shortage = Optional.ofNullable(recorders).flatMap(RecorderSource::shortage);
+    return shortage.isPresent()
+        ? new StorageFailure.OutOfSpace(refusal + shortage.get() + "; free some space there", 0)
+        : new StorageFailure.Refused(refusal + e.getMessage());
+  }
+
+  /// A call of the driver.
+  @FunctionalInterface
+  interface Work {
+    Outcome run() throws StorageFailure;
+  }
+
+  /// What happened when a driver applied or finished a plan. What the driver threw is kept, so that
+  /// the outcome is recorded before it is thrown on.
+  ///
+  /// @param commands those of the plan that were really run
+  record Execution(
+      ActionResult result, @Nullable Exception thrown, List<Executed> commands, Duration took) {
+
+    /// The same with more effects, if it has an outcome.
+    Execution alsoWith(List<String> effects) {
+      if (!(result instanceof ActionResult.Done(var outcome, var reclaimedBytes))) {
+        return this;
+      }
+      for (var effect : effects) {
+        outcome = outcome.alsoWith(effect);
+      }
+      return new Execution(new ActionResult.Done(outcome, reclaimedBytes), null, commands, took);
+    }
+
+    /// Returns the outcome, or throws what the driver threw.
+    Outcome outcome() throws StorageFailure {
+      if (thrown instanceof StorageFailure failure) {
+        throw failure;
+      }
+      if (thrown instanceof RuntimeException bug) {
+        throw bug;
+      }
+      return ((ActionResult.Done) result).outcome();
+    }
+  }
+
+  /// A plan was applied, and its outcome line could not be written.
+  private static final class EndNotRecorded extends IOException {
+    private static final long serialVersionUID = 1;
+
+    EndNotRecorded(IOException cause) {
+      super(cause.getMessage(), cause);
+    }
+  }
+}

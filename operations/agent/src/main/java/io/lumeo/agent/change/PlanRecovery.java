@@ -1,0 +1,174 @@
+package io.lumeo.agent.change;
+
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.common.Progress;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.UnfinishedPlan;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Crash recovery of one host's unfinished changes, left by a crashed agent, a killed command, or
+/// an unknown outcome. Finishes or undoes plans, and writes the missing outcome lines.
+public final class PlanRecovery {
+  private final HostSetup host;
+  private final AgentState state;
+  private final ChangeRecorder recorder;
+
+  /// How much was settled.
+  public enum Settled {
+    /// There was nothing to do.
+    NOTHING,
+    ALL,
+    /// Something is left.
+    IN_PART
+  }
+
+  public PlanRecovery(HostSetup host, AgentState state) {
+    this.host = host;
+    this.state = state;
+    this.recorder = state.recorder();
+  }
+
+  /// Recovers what it can. The rest is reported as a problem and retried next time.
+  ///
+  /// @return whether nothing is left
+  /// @throws StorageFailure if the host cannot be looked at
+  /// @throws IOException if it cannot be recorded
+  public boolean settle() throws StorageFailure, IOException {
+    return settle(null) != Settled.IN_PART;
+  }
+
+  /// The same with a fresh inventory, if there is one.
+  public Settled settle(@Nullable Inventory seen) throws StorageFailure, IOException {
+    return settleAll(
+        () -> seen == null ? host.system().unfinished() : host.system().unfinished(seen));
+  }
+
+  /// Recovers plans on a host that others look after. The clones of inspections are left alone: the
+  /// locks that tell a live one from an abandoned one are not in this state.
+  public void settleAsGuest() throws StorageFailure, IOException {
+    var _ = settleAll(this::unfinishedButInspections);
+  }
+
+  private List<UnfinishedPlan> unfinishedButInspections() throws StorageFailure {
+    var all = host.system().unfinished();
+    if (all.isEmpty()) {
+      return all;
+    }
+    var removals =
+        host.system().outline().volumes().stream()
+            .filter(volume -> volume.tags().contains(OwnTags.VERIFY))
+            .<Change>map(clone -> new Change.Purge(clone.uuid()))
+            .toList();
+    return all.stream().filter(half -> !removals.contains(half.plan().change())).toList();
+  }
+
+  private interface Search {
+    List<UnfinishedPlan> find() throws StorageFailure;
+  }
+
+  private Settled settleAll(Search search) throws StorageFailure, IOException {
+    // Checked before and after the search: a plan that began or ended meanwhile is not ours.
+    var alive = recorder.underWay();
+    var unfinished = search.find();
+    alive.addAll(recorder.underWay());
+    var left = new HashSet<String>();
+    for (var half : unfinished) {
+      if (!alive.contains(half.plan().id()) && !finish(half)) {
+        left.add(half.plan().id());
+      }
+    }
+    state.problems().forgetGone(host.name(), Set.of(ProblemCode.PLAN_UNFINISHED), left);
+    if (!left.isEmpty()) {
+      return Settled.IN_PART;
+    }
+    var abandoned = abandoned(alive);
+    if (!abandoned.isEmpty()) {
+      close(abandoned);
+    }
+    return unfinished.isEmpty() && abandoned.isEmpty() ? Settled.NOTHING : Settled.ALL;
+  }
+
+  /// Whether an open change was abandoned by its process.
+  public boolean isNeeded() {
+    return !recorder.open(host.name()).isEmpty() && !abandoned(recorder.underWay()).isEmpty();
+  }
+
+  /// @param before the plans that were under way before
+  private List<ChangeRecorder.Open> abandoned(Set<String> before) {
+    var open = recorder.open(host.name());
+    var alive = recorder.underWay();
+    return open.stream()
+        .filter(change -> !before.contains(change.plan()) && !alive.contains(change.plan()))
+        .toList();
+  }
+
+  /// Returns whether the plan has ended; otherwise it is a problem.
+  private boolean finish(UnfinishedPlan half) throws IOException {
+    var plan = half.plan();
+    var system = host.system();
+    var intent = new Intent("agent", "local", "plan.finish", host.name(), List.of(plan.pool()));
+    var open = openOf(plan, intent);
+    var execution =
+        state.changes().execute(system, plan, false, () -> system.finish(half, Progress.none()));
+    var words = execution.result().words();
+    var isDone = execution.thrown() == null;
+    state.changes().announce(plan, !isDone);
+    if (isDone) {
+      var reason =
+          "what was begun at %s was brought to an end: %s".formatted(half.begunAt(), words);
+      recorder.end(open, reason, execution, null);
+    } else {
+      var steps = String.join(", ", plan.steps().stream().map(Plan.Step::title).toList());
+      var reason =
+          "the plan %s, begun at %s to %s, could be neither finished nor undone: %s"
+              .formatted(plan.id(), half.begunAt(), steps, words);
+      recorder.note(intent, reason, execution);
+      state
+          .problems()
+          .report(host.name(), ProblemCode.PLAN_UNFINISHED, plan.id(), reason, half.begunAt());
+    }
+    return isDone;
+  }
+
+  /// The intent line of a plan; written now if another program began it.
+  private ChangeRecorder.Open openOf(Plan plan, Intent intent) throws IOException {
+    for (var open : recorder.open(host.name())) {
+      if (open.plan().equals(plan.id())) {
+        return open;
+      }
+    }
+    return recorder.begin(intent, plan, "it was begun and not ended");
+  }
+
+  /// Closes changes that the system finished but the agent died before recording.
+  private void close(List<ChangeRecorder.Open> open) throws StorageFailure, IOException {
+    var inventory = host.system().inventory();
+    for (var change : open) {
+      long sequence = inventory.pool(change.pool()).map(Pool::sequence).orElse(-1L);
+      if (change.isRead()) {
+        recorder.endRead(change, AuditResult.FAILED, "its end was not seen; look again");
+      } else if (sequence == change.sequence()) {
+        recorder.end(
+            change, AuditResult.FAILED, "its end was not seen, and nothing was changed since");
+      } else {
+        recorder.end(
+            change,
+            AuditResult.PARTIAL,
+            "its end was not seen; the system has nothing of it left to finish, and the pool is at sequence %d"
+                .formatted(sequence));
+      }
+    }
+  }
+}

@@ -1,0 +1,2 @@
+/// The pipeline that admits, applies and audits every change.
+package io.lumeo.agent.change;

@@ -1,0 +1,83 @@
+package io.lumeo.agent.forecast;
+
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.watch.HostStatus;
+import io.lumeo.forecasts.Forecast;
+import io.lumeo.forecasts.Full;
+import io.lumeo.forecasts.Sample;
+import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.trend.FastBurn;
+import io.lumeo.policies.GrowthTarget;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/// Forecasts for growth decisions, combining the long-term trend with current bursts. Safe for use
+/// by several threads.
+///
+/// @param hosts the status of a host, by its name
+/// @param outlooks the forecast of a host, by its name
+public record GrowthForecasts(
+    Function<String, Optional<HostStatus>> hosts,
+    Function<String, Optional<HostForecast>> outlooks,
+    ChangeRates changes,
+    InstantSource clock)
+    implements ForecastSource {
+  /// Filling within this time at the recent rate is a burst; further ahead that rate means nothing.
+  private static final Duration BURST = Duration.ofHours(1);
+
+  @Override
+  public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
+    var key = new SeriesKey(system, uuid, full(target).used());
+    var lately =
+        hosts
+            .apply(system)
+            .map(host -> host.used().get(key))
+            .filter(samples -> samples.size() > 1)
+            .map(samples -> Sample.meanRate(samples, Duration.ofHours(1)));
+    var foreseen =
+        outlooks
+            .apply(system)
+            .map(outlook -> outlook.outlooks().get(key))
+            .map(outlook -> outlook instanceof Forecast forecast ? forecast : null)
+            .map(forecast -> forecast.growthPerDay() / 24);
+    return Stream.concat(lately.stream(), foreseen.stream())
+        .mapToLong(rate -> (long) Math.max(0, rate))
+        .max();
+  }
+
+  @Override
+  public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
+    var now = clock.instant();
+    var foreseen =
+        outlooks.apply(system).stream()
+            .flatMap(outlook -> outlook.datesOf(uuid).stream())
+            .filter(date -> date.what() == full(target))
+            .flatMap(date -> Stream.ofNullable(date.when().early()))
+            .map(early -> early.isBefore(now) ? Duration.ZERO : Duration.between(now, early));
+    var burst =
+        hosts
+            .apply(system)
+            .map(host -> host.burns().get(new SeriesKey(system, uuid, full(target).used())))
+            .filter(burn -> burn.fillsWithin(BURST))
+            .map(FastBurn::toFull);
+    return Stream.concat(foreseen, burst.stream()).min(Duration::compareTo);
+  }
+
+  @Override
+  public OptionalLong changedBytesPerHour(String system, String uuid) {
+    return changes.bytesPerHour(system, uuid);
+  }
+
+  private static Full full(GrowthTarget target) {
+    return switch (target) {
+      case POOL_DATA -> Full.DATA;
+      case POOL_METADATA -> Full.METADATA;
+      case SNAPSHOT_STORE -> Full.SNAPSHOT_STORE;
+      case FILE_SYSTEM -> Full.FILE_SYSTEM;
+    };
+  }
+}

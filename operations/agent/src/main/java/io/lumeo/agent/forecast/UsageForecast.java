@@ -1,0 +1,125 @@
+package io.lumeo.agent.forecast;
+
+import io.lumeo.agent.watch.GrowthReport;
+import io.lumeo.alerts.Rule;
+import io.lumeo.forecasts.Crossing;
+import io.lumeo.forecasts.Full;
+import io.lumeo.forecasts.FullDate;
+import io.lumeo.forecasts.Outlook;
+import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.health.Advisor;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// The usage and forecast of one pool or volume. A value.
+///
+/// @param uuid of the pool or volume
+/// @param usedBytes at the last poll
+/// @param limitBytes at which it is full
+/// @param outlook of what is used
+/// @param levels what it passes on the way, from mild to grave; being full is the last
+/// @param averted whether something extends it in time
+/// @param first whether it is what its host runs out of first
+public record UsageForecast(
+    String uuid,
+    Full what,
+    double usedBytes,
+    double limitBytes,
+    Outlook outlook,
+    List<Level> levels,
+    boolean averted,
+    boolean first) {
+
+  /// The rule that warns on the way; of what a group can still give none does.
+  private static final Map<Full, ProblemCode> WARNED_BY =
+      Map.of(
+          Full.DATA, ProblemCode.POOL_DATA_FULL,
+          Full.METADATA, ProblemCode.POOL_METADATA_FULL,
+          Full.FILE_SYSTEM, ProblemCode.FILE_SYSTEM_FULL,
+          Full.SNAPSHOT_STORE, ProblemCode.SNAPSHOT_FULL);
+
+  public UsageForecast {
+    levels = List.copyOf(levels);
+  }
+
+  /// A usage threshold.
+  ///
+  /// @param name as people call it: `warning`, `critical`, `full`
+  /// @param share of the limit, 0 to 1
+  public record Level(String name, double share, Crossing when) {}
+
+  /// The usage forecasts of a host, first to be full first.
+  ///
+  /// @param rules the alert rules
+  public static List<UsageForecast> of(
+      Inventory inventory, HostForecast outlook, List<Rule> rules) {
+    var first = FullDate.first(outlook.dates());
+    var usages = new HashMap<SeriesKey, Usage>();
+    Capacity.of(inventory).forEach(capacity -> usages.put(capacity.series(), capacity.usage()));
+    var fillings = new ArrayList<UsageForecast>();
+    for (var date : outlook.dates()) {
+      var used = outlook.outlook(date.uuid(), date.what().used());
+      var usage = usages.get(new SeriesKey(inventory.system(), date.uuid(), date.what().used()));
+      if (used.isPresent() && usage != null) {
+        fillings.add(
+            new UsageForecast(
+                date.uuid(),
+                date.what(),
+                (double) usage.usedBytes(),
+                date.limitBytes(),
+                used.get(),
+                levels(date, used.get(), rules),
+                date.averted(),
+                first.filter(date::equals).isPresent()));
+      }
+    }
+    return fillings;
+  }
+
+  /// What makes room, as commands that the planner has accepted or as sentences.
+  ///
+  /// @param base for the inventory that this was foreseen from
+  public List<Remedy> remedies(Advisor base) {
+    var problem = WARNED_BY.get(what);
+    var advisor =
+        problem == null ? base : base.withUsageLimits(Map.of(problem, levels.getFirst().share()));
+    var inventory = advisor.inventory();
+    var pool = inventory.pool(uuid);
+    var volume = inventory.volume(uuid);
+    var advice =
+        switch (what) {
+          case DATA -> pool.map(it -> it.isThin() ? advisor.makeRoom(it) : advisor.addDevice(it));
+          case DATA_WITH_GROUP -> pool.map(inventory::outermost).map(advisor::addDevice);
+          case METADATA -> pool.map(advisor::extendMetadata);
+          case FILE_SYSTEM -> volume.map(advisor::extendVolume);
+          case SNAPSHOT_STORE -> volume.map(advisor::extendStore);
+        };
+    return advice.orElse(List.of());
+  }
+
+  private static List<Level> levels(FullDate date, Outlook used, List<Rule> rules) {
+    var levels = new ArrayList<Level>();
+    rules.stream()
+        .filter(rule -> rule.code() == WARNED_BY.get(date.what()))
+        .flatMap(rule -> rule.steps().stream().map(step -> level(rule, step, date, used)))
+        .forEach(levels::add);
+    levels.add(new Level("full", 1, date.when()));
+    return levels;
+  }
+
+  private static Level level(Rule rule, Rule.Step step, FullDate date, Outlook used) {
+    var share = rule.usedShare(step);
+    return new Level(step.severity().word(), share, used.reaches(share * date.limitBytes()));
+  }
+
+  /// The forecast's method, data and error, in words.
+  public String basis() {
+    return GrowthReport.basis(outlook);
+  }
+}

@@ -1,0 +1,2 @@
+/// Forecasts and what-if scenarios for the managed hosts.
+package io.lumeo.agent.forecast;

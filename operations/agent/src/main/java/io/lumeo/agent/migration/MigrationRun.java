@@ -1,0 +1,450 @@
+package io.lumeo.agent.migration;
+
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.RunContext;
+import io.lumeo.agent.change.ActionResult;
+import io.lumeo.agent.change.Author;
+import io.lumeo.agent.change.ChangeRequest;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.change.Intent;
+import io.lumeo.agent.runs.CopyBacklog;
+import io.lumeo.agent.runs.CopyRun;
+import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.RetentionRun;
+import io.lumeo.agent.runs.VolumeSelection;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.common.Progress;
+import io.lumeo.copies.Copied;
+import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.policies.RunKey;
+import io.lumeo.policies.SnapshotTags;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import java.io.IOException;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/// A person's work on a [Migration]: checks it, carries snapshots as the agent would, cancels it.
+/// [Cutover] finishes it. [Migrator] holds the locks meanwhile.
+///
+/// @param context of the host that has the volume
+/// @param changes with the owner's guards
+public record MigrationRun(
+    Migration migration,
+    RunContext context,
+    HostSetup target,
+    ChangeService changes,
+    Author author) {
+
+  /// Refuses what would keep the migration from ending. Nothing is changed.
+  public void check() throws StorageFailure, IOException {
+    check(here(), there());
+  }
+
+  void check(Inventory here, CopyTarget there) throws StorageFailure, IOException {
+    CopyRun.checkWithinReach(context.host());
+    CopyRun.checkWithinReach(target);
+    var volume = volume(here);
+    if (volume.kind() != Volume.Kind.THIN) {
+      throw new StorageFailure.Unsupported(
+          "%s is not thin, so nobody can tell which of its blocks have changed; copy its files"
+              .formatted(here.nameOf(volume)));
+    }
+    var first = migration.source().name().text();
+    if (!volume.name().equals(first) && !migration.isFenced(here, volume)) {
+      throw new StorageFailure.Refused(
+          "%s was renamed during its migration; call it %s again"
+              .formatted(here.nameOf(volume), first));
+    }
+    checkElsewhere(here, volume, there);
+    // Two pools of one group share their names, and the old volume gives up its own in time.
+    // Any free name then serves to check the rest.
+    var name = migration.settings().name();
+    var isOwnName =
+        context.name().equals(target.name()) && here.nameOf(volume).equals(there.nameOf(name));
+    var likeIt =
+        new Change.CreateVolume(
+            there.pool().uuid(),
+            isOwnName ? migration.draftName(there) + "2" : name,
+            volume.sizeBytes(),
+            tagsOfPeople(volume));
+    var _ = changes.dryRun(true).change(new ChangeRequest(target.system(), author, likeIt));
+  }
+
+  static void checkElsewhere(Inventory here, Volume volume, CopyTarget there)
+      throws StorageFailure.Refused {
+    if (volume.pool().equals(there.pool().uuid())) {
+      throw new StorageFailure.Refused(
+          "%s is in that pool already; name another".formatted(here.nameOf(volume)));
+    }
+  }
+
+  /// Takes a snapshot, as a run of the policy does.
+  public Volume snapshot() throws StorageFailure {
+    return snapshot(here());
+  }
+
+  Volume snapshot(Inventory here) throws StorageFailure {
+    var volume = volume(here);
+    var run = new RunKey(migration.id(), context.now().truncatedTo(ChronoUnit.SECONDS));
+    var tags = SnapshotTags.of(run, volume.uuid(), new TreeSet<>());
+    tags.remove(OwnTags.MANAGED); // whoever makes it says so
+    return snapshot(context.host(), here, volume, here.snapshotName(volume, context.now()), tags);
+  }
+
+  /// Completes the copy that was cut short, if one was; then takes a snapshot and carries that.
+  ///
+  /// @return the last copy, with all the bytes that were carried
+  public Copied catchUp(Progress progress) throws StorageFailure, IOException {
+    long resumed = 0;
+    var here = here();
+    var there = there();
+    var begun = CopyBacklog.begun(there);
+    for (var snapshot : snapshots(here)) {
+      if (begun.contains(snapshot.uuid())) {
+        resumed += carry(snapshot, here, there, progress).carriedBytes();
+        here = here();
+        there = there();
+      }
+    }
+    var last = carry(snapshot(here), here, there, progress);
+    return new Copied(
+        last.volume(),
+        last.name(),
+        resumed + last.carriedBytes(),
+        last.base(),
+        last.unchanged(),
+        last.warnings());
+  }
+
+  /// The two looks only give names; the copier takes its own.
+  private Copied carry(Volume snapshot, Inventory here, CopyTarget there, Progress progress)
+      throws StorageFailure, IOException {
+    var id = migration.copies().id();
+    var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
+    var job =
+        CopyRun.Job.of(
+            context.host(),
+            here,
+            snapshot,
+            there,
+            there.freeName(context.name(), snapshot.name()),
+            SnapshotTags.ofCopy(VolumeSelection.facts(snapshot), run, id),
+            id);
+    return copyRun().copy(job, progress);
+  }
+
+  /// Gives the volume back to its writer if a finish had fenced it, and deletes the snapshots and
+  /// copies. A new volume that may be in use stays, and so does the fence then.
+  ///
+  /// @return what stays behind, in sentences
+  public List<String> cancel() throws StorageFailure, IOException, InterruptedException {
+    return recorded(
+        "migration.cancel",
+        () -> {
+          var here = settle(context.host());
+          var fenced = migration.volumeIn(here).filter(one -> migration.isFenced(here, one));
+          CopyTarget there;
+          try {
+            there = settleTarget();
+          } catch (StorageFailure failure) {
+            return cancelWithoutTarget(fenced, failure);
+          }
+          var left = new ArrayList<String>();
+          if (migration.isCommitted(here, there)) {
+            var arrived = migration.arrivedIn(there);
+            if (arrived.isPresent()) {
+              activate(arrived.get());
+            }
+            left.add(
+                arrived
+                    .map(one ->
+                        "it has moved to %s on %s"
+                            .formatted(there.nameOf(one.name()), target.name()))
+                    .orElseGet(this::goneSince));
+            fenced.ifPresent(
+                old -> left.add("%s stays on %s".formatted(here.nameOf(old), context.name())));
+          } else {
+            unfence();
+            left.addAll(deleteDrafts());
+          }
+          left.addAll(deleteSnapshotsAndCopies(there()));
+          return left;
+        });
+  }
+
+  private List<String> cancelWithoutTarget(Optional<Volume> fenced, StorageFailure failure)
+      throws StorageFailure {
+    if (fenced.isPresent()) {
+      throw new StorageFailure.Unreachable(
+          "%s; the new volume may be in use there. If it is not, rename %s and cancel again"
+              .formatted(failure.getMessage(), fenced.get().name()),
+          failure);
+    }
+    var left = new ArrayList<>(delete(context.host(), one -> isOf(migration.id(), one)));
+    left.add(
+        "%s; delete the copies later: %s"
+            .formatted(
+                failure.getMessage(),
+                RemedyAction.PRUNE_SNAPSHOTS
+                    .of("%s:%s".formatted(migration.targetSystem(), migration.copies().id()))
+                    .command()));
+    return left;
+  }
+
+  // --- steps that a cutover shares
+
+  String goneSince() {
+    return "%s has moved to %s, and that volume was moved or deleted since"
+        .formatted(migration.source().name(), migration.destination());
+  }
+
+  Inventory here() throws StorageFailure {
+    return context.system().outline();
+  }
+
+  CopyTarget there() throws StorageFailure {
+    return CopyTarget.on(target, migration.copies().pool());
+  }
+
+  Volume volume(Inventory here) throws NotFound {
+    return migration
+        .volumeIn(here)
+        .orElseThrow(() ->
+            new NotFound(
+                "%s was deleted; cancel its migration".formatted(migration.source().name())));
+  }
+
+  /// The policy's, the oldest first.
+  private List<Volume> snapshots(Inventory here) {
+    return CopyBacklog.made(ResolvedPolicy.of(migration.policy()), here).stream()
+        .sorted(Comparator.comparing(SnapshotCopier::takenAt))
+        .toList();
+  }
+
+  static SortedSet<String> tagsOfPeople(Volume volume) {
+    return volume.tags().stream()
+        .filter(tag -> !OwnTags.isRecord(tag))
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /// Takes a read-only snapshot under the wanted name, or a similar one.
+  Volume snapshot(
+      HostSetup host, Inventory seen, Volume volume, String wanted, SortedSet<String> tags)
+      throws StorageFailure {
+    var name = new CopyTarget(host, seen, seen.pool(volume.pool()).orElseThrow()).freeName(wanted);
+    var change =
+        new Change.CreateSnapshot(
+            volume.uuid(), name, null, false, true, SnapshotTags.createdAs(tags, name, true));
+    return make(host, change, volume.uuid());
+  }
+
+  /// Returns what a change has made of the volume with the uuid `from`.
+  Volume make(HostSetup host, Change change, String from) throws StorageFailure {
+    var touched = copyRun().applier().complete(host.system(), change).volumes();
+    return host.system().outline().volumes().stream()
+        .filter(made -> touched.contains(made.uuid()) && !made.uuid().equals(from))
+        .findFirst()
+        .orElseThrow(
+            () -> new NotFound("what was made on %s is gone; try again".formatted(host.name())));
+  }
+
+  void apply(HostSetup host, Change change) throws StorageFailure {
+    copyRun().applier().complete(host.system(), change);
+  }
+
+  /// The same for a change that not every system knows or needs.
+  void applyIfSupported(HostSetup host, Change change) throws StorageFailure {
+    try {
+      apply(host, change);
+    } catch (StorageFailure.Unsupported _) {
+      // Its volumes have no such state.
+    }
+  }
+
+  /// Makes the new volume usable, also after a boot.
+  void activate(Volume arrived) throws StorageFailure {
+    applyIfSupported(target, new Change.Activate(arrived.uuid(), true));
+    applyIfSupported(target, new Change.Maintain(arrived.uuid(), Change.Maintenance.AUTOACTIVATE));
+  }
+
+  /// Ends the plans of a killed finish. An agent would do so later, and fence a volume that is in
+  /// use again, or give a stale draft its name.
+  ///
+  /// @return the host afterwards
+  Inventory settle(HostSetup host) throws StorageFailure {
+    var seen = host.system().outline();
+    for (var half : host.system().unfinished(seen)) {
+      var inventory = seen;
+      Predicate<String> isOwn =
+          uuid ->
+              uuid.equals(migration.settings().volume())
+                  || inventory
+                      .volume(uuid)
+                      .filter(one -> one.tags().contains(migration.tag()))
+                      .isPresent();
+      var isOfFinish =
+          switch (half.plan().change()) {
+            case Change.Rename rename -> isOwn.test(rename.volume());
+            case Change.Activate activate -> isOwn.test(activate.volume());
+            case Change.CreateSnapshot snapshot -> isOwn.test(snapshot.volume());
+            case Change.CreateClone clone -> clone.tags().contains(migration.tag());
+            case Change.SetTags tags ->
+                tags.add().contains(migration.departureTag())
+                    || tags.remove().contains(migration.departureTag());
+            default -> false;
+          };
+      if (isOfFinish) {
+        changes.finish(host.system(), author, half, Progress.none());
+        seen = host.system().outline();
+      }
+    }
+    return seen;
+  }
+
+  CopyTarget settleTarget() throws StorageFailure {
+    return CopyTarget.in(target, settle(target), migration.copies().pool());
+  }
+
+  /// Gives the old volume the [tag][Migration#departureTag] that precedes the commit.
+  void markDeparture() throws StorageFailure {
+    var tag = new TreeSet<>(List.of(migration.departureTag()));
+    apply(context.host(), new Change.SetTags(migration.settings().volume(), tag, new TreeSet<>()));
+  }
+
+  private void unmarkDeparture(Inventory here) throws StorageFailure {
+    if (migration.isDeparting(here)) {
+      var tag = new TreeSet<>(List.of(migration.departureTag()));
+      apply(
+          context.host(), new Change.SetTags(migration.settings().volume(), new TreeSet<>(), tag));
+    }
+  }
+
+  /// The name comes last, so that an interruption leaves it fenced.
+  void unfence() throws StorageFailure {
+    var here = here();
+    unmarkDeparture(here);
+    var fenced = migration.volumeIn(here).filter(one -> migration.isFenced(here, one));
+    if (fenced.isPresent()) {
+      var uuid = fenced.get().uuid();
+      applyIfSupported(context.host(), new Change.Activate(uuid, true));
+      apply(context.host(), new Change.Rename(uuid, migration.source().name().text()));
+    }
+  }
+
+  /// Deletes what a finish has made that did not come to give the new volume its name.
+  ///
+  /// @return what stays, in sentences
+  List<String> deleteDrafts() throws StorageFailure {
+    var here = here();
+    unmarkDeparture(here);
+    var there = there();
+    var draft = migration.draftName(there);
+    Predicate<Volume> isOwn = one -> one.tags().contains(migration.tag());
+    var left = new ArrayList<>(delete(target, there.inventory(), isOwn.and(Volume::isSnapshot)));
+    left.addAll(delete(target, there.inventory(), isOwn.and(one -> one.name().equals(draft))));
+    left.addAll(delete(context.host(), here, isOwn.and(Volume::isSnapshot)));
+    return left;
+  }
+
+  /// Deletes what the policy has made on both sides.
+  ///
+  /// @return what stays, in sentences
+  List<String> deleteSnapshotsAndCopies(CopyTarget there) throws StorageFailure {
+    var left =
+        new ArrayList<>(
+            delete(target, there.inventory(), one -> isOf(migration.copies().id(), one)));
+    left.addAll(delete(context.host(), one -> isOf(migration.id(), one)));
+    return left;
+  }
+
+  private static boolean isOf(String policy, Volume volume) {
+    var run = SnapshotTags.run(volume.tags());
+    return run != null
+        && run.policy().equals(policy)
+        && (volume.isSnapshot() || OwnTags.isArriving(volume.tags()));
+  }
+
+  private List<String> delete(HostSetup host, Predicate<Volume> unwanted) throws StorageFailure {
+    return delete(host, host.system().outline(), unwanted);
+  }
+
+  /// The newest goes first, as it may be built on the one before. One that is in use, or that
+  /// somebody else holds, stays.
+  private List<String> delete(HostSetup host, Inventory seen, Predicate<Volume> unwanted)
+      throws StorageFailure {
+    var hold = new TreeSet<>(List.of(OwnTags.hold(migration.copies().id())));
+    var left = new ArrayList<String>();
+    var volumes =
+        seen.volumes().stream()
+            .filter(unwanted)
+            .sorted(Comparator.comparing(SnapshotCopier::takenAt))
+            .toList();
+    for (var volume : volumes.reversed()) {
+      try {
+        if (volume.tags().containsAll(hold)) {
+          apply(host, new Change.SetTags(volume.uuid(), new TreeSet<>(), hold));
+        }
+        if (SnapshotTags.isModified(volume)) {
+          apply(host, RetentionRun.release(volume));
+          throw new StorageFailure.Refused("it was renamed or made writable");
+        }
+        apply(host, new Change.Delete(volume.uuid()));
+      } catch (StorageFailure.Refused | StorageFailure.Busy kept) {
+        left.add("%s stays on %s: %s".formatted(volume.name(), host.name(), kept.getMessage()));
+      } catch (NotFound _) {
+        // The agent has emptied the trash meanwhile.
+      }
+    }
+    return left;
+  }
+
+  private CopyRun copyRun() {
+    return new CopyRun(changes, context.state().recorder(), author);
+  }
+
+  /// Work on a migration.
+  @FunctionalInterface
+  interface Work<T> {
+    T run() throws StorageFailure, IOException, InterruptedException;
+  }
+
+  /// Runs it between an intent and an outcome in the audit record.
+  <T> T recorded(String verb, Work<T> work)
+      throws StorageFailure, IOException, InterruptedException {
+    var recorder = context.state().recorder();
+    var targets = List.of(migration.settings().volume());
+    var intent =
+        new Intent(author.actor(), author.source(), verb, context.name(), targets)
+            .called(migration.source().name().text());
+    var reason = "%s: %s".formatted(author.reason(), migration.policy().title());
+    var pending = recorder.announce(intent, reason);
+    T done;
+    try {
+      done = work.run();
+    } catch (StorageFailure | IOException | InterruptedException | RuntimeException e) {
+      var result =
+          e instanceof StorageFailure failure
+              ? ActionResult.notBegun(failure).auditResult()
+              : AuditResult.FAILED;
+      pending.end(List.of(recorder.line(intent, result, reason + "; " + e.getMessage())));
+      throw e;
+    }
+    pending.end(List.of(recorder.line(intent, AuditResult.DONE, reason)));
+    return done;
+  }
+}

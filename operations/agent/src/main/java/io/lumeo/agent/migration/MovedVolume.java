@@ -1,0 +1,65 @@
+package io.lumeo.agent.migration;
+
+import io.lumeo.agent.HostSetup;
+import io.lumeo.storage.Capability;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.NameResolver;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The result of a finished [Migration], as commands and REST show it.
+///
+/// @param volume the address of the new volume, for commands
+/// @param system the configured name of its host; null if that is not under `hosts`
+/// @param uuid of the new volume
+/// @param address where a client reaches it; null while nothing serves it
+/// @param old the address of the old volume; null if it was deleted meanwhile
+/// @param oldSnapshot the address of the snapshot by which moving back carries only the difference
+/// @param canDeleteOld false if Lumeo did not make the old volume
+/// @param carriedBytes while the writer was stopped
+public record MovedVolume(
+    String volume,
+    @Nullable String system,
+    String uuid,
+    @Nullable String address,
+    @Nullable String old,
+    String oldUuid,
+    @Nullable String oldSnapshot,
+    boolean canDeleteOld,
+    long carriedBytes,
+    List<String> notes) {
+
+  static MovedVolume of(Migrator.Sides sides, Cutover.Finished finished) {
+    var migration = sides.migration();
+    var here = names(sides.source(), finished.here(), sides.source().name());
+    var notes = new ArrayList<>(finished.left());
+    finished.unselecting().stream()
+        .map("policy '%s' took snapshots of the old volume and takes none of the new"::formatted)
+        .forEach(notes::add);
+    return new MovedVolume(
+        address(
+            names(sides.target(), finished.there(), migration.targetSystem()), finished.volume()),
+        migration.settings().host().isPresent() ? null : sides.target().name(),
+        finished.volume().uuid(),
+        finished.volume().attributes().address(),
+        finished.old().map(old -> address(here, old)).orElse(null),
+        migration.settings().volume(),
+        finished.lastSnapshot().map(last -> address(here, last)).orElse(null),
+        finished.old().filter(old -> old.can(Capability.TRASH)).isPresent(),
+        finished.carriedBytes(),
+        notes);
+  }
+
+  /// A host's folder, if it has one, is understood in any configuration.
+  private static NameResolver names(HostSetup host, Inventory seen, String name) {
+    var system = host.settings().location().directory().map(Address::systemOf).orElse(name);
+    return new NameResolver(seen, system);
+  }
+
+  private static String address(NameResolver names, Volume volume) {
+    return names.address(volume).toString();
+  }
+}

@@ -1,0 +1,2 @@
+/// Migrations of volumes between systems.
+package io.lumeo.agent.migration;

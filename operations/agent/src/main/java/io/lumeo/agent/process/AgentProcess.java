@@ -1,0 +1,58 @@
+package io.lumeo.agent.process;
+
+import io.lumeo.agent.Agent;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.BiConsumer;
+
+/// Runs an agent as its own process: SIGHUP reloads, SIGTERM and SIGINT stop.
+public final class AgentProcess {
+  /// How often the heap is checked.
+  private static final Duration HEAP_WATCHED_EVERY = Duration.ofSeconds(15);
+
+  private AgentProcess() {}
+
+  /// Runs an agent until it is stopped. Process shutdown waits for running work to finish.
+  ///
+  /// @param file the configuration's main file
+  /// @throws IOException if it does not start, with the reason
+  public static void run(Path file, Agent.Parts parts) throws IOException, InterruptedException {
+    run(file, parts, Signals::on, Supervisor.ofProcess());
+  }
+
+  public static void run(
+      Path file, Agent.Parts parts, BiConsumer<String, Runnable> signals, Supervisor supervisor)
+      throws IOException, InterruptedException {
+    var ended = new CountDownLatch(1);
+    // Before the state shows our pid, which others send signals to: an unhandled signal would kill
+    // the process.
+    var reloads = new PendingReload();
+    signals.accept("HUP", reloads::ask);
+    signals.accept(Signals.RELOAD, reloads::ask);
+    try (var agent = Agent.open(file, parts);
+        var _ = HeapWatch.begin(HEAP_WATCHED_EVERY)) {
+      reloads.to(agent::reload);
+      Runtime.getRuntime()
+          .addShutdownHook(
+              new Thread(
+                  () -> {
+                    agent.stop();
+                    await(ended);
+                  },
+                  "agent stop"));
+      agent.run(supervisor);
+    } finally {
+      ended.countDown();
+    }
+  }
+
+  private static void await(CountDownLatch ended) {
+    try {
+      ended.await();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,30 @@
+package io.lumeo.agent.process;
+
+import org.jspecify.annotations.Nullable;
+
+/// Holds a reload request until the agent exists. Safe for use by several threads.
+public final class PendingReload {
+  private @Nullable Runnable agent;
+  private boolean missed;
+
+  public PendingReload() {}
+
+  /// Requests a reload, now or once the agent exists.
+  public synchronized void ask() {
+    if (agent == null) {
+      missed = true;
+    } else {
+      agent.run();
+    }
+  }
+
+  /// Connects the agent.
+  ///
+  /// @param reload has it reload, and returns at once
+  public synchronized void to(Runnable reload) {
+    agent = reload;
+    if (missed) {
+      reload.run();
+    }
+  }
+}

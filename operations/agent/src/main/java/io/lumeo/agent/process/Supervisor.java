@@ -1,0 +1,107 @@
+package io.lumeo.agent.process;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.Commands;
+import io.lumeo.commands.LocalCommands;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/// Client of systemd's notification protocol (sd_notify); does nothing without systemd.
+///
+/// systemd starts dependent units once the agent is ready, and restarts it after `WatchdogSec=` of
+/// silence. Uses `systemd-notify`, since the JDK has no Unix datagram sockets and this module makes
+/// no native calls.
+public final class Supervisor {
+  private static final System.Logger LOG = System.getLogger(Supervisor.class.getName());
+  private static final Duration DEADLINE = Duration.ofSeconds(20);
+
+  private final Commands commands;
+  private final Optional<String> socket;
+  private final Optional<Duration> patience;
+
+  private Supervisor(Commands commands, Optional<String> socket, Optional<Duration> patience) {
+    this.commands = commands;
+    this.socket = socket;
+    this.patience = patience;
+  }
+
+  /// The supervisor of this process, if it has one.
+  public static Supervisor ofProcess() {
+    return of(name -> Optional.ofNullable(System.getenv(name)), LocalCommands.direct());
+  }
+
+  /// No supervisor.
+  public static Supervisor none() {
+    return of(_ -> Optional.empty(), LocalCommands.direct());
+  }
+
+  /// The supervisor named in the environment, per sd_notify(3) and sd_watchdog_enabled(3).
+  ///
+  /// @param commands run programs on this host, as children of this process
+  public static Supervisor of(Function<String, Optional<String>> environment, Commands commands) {
+    var self = Long.toString(ProcessHandle.current().pid());
+    var isMeant = environment.apply("WATCHDOG_PID").map(self::equals).orElse(true);
+    return new Supervisor(
+        commands,
+        environment.apply("NOTIFY_SOCKET"),
+        environment
+            .apply("WATCHDOG_USEC")
+            .filter(span -> isMeant && span.matches("[1-9][0-9]{0,15}"))
+            .map(span -> Duration.ofNanos(Long.parseLong(span) * 1000)));
+  }
+
+  /// Reports that the agent has started.
+  public void ready(String status) throws InterruptedException {
+    tell("--ready", "--status=" + status);
+  }
+
+  /// Feeds the watchdog; repeat within [#within].
+  public void alive() throws InterruptedException {
+    if (patience.isPresent()) {
+      tell("WATCHDOG=1");
+    }
+  }
+
+  /// Reports that the agent is shutting down.
+  public void stopping() throws InterruptedException {
+    tell("STOPPING=1");
+  }
+
+  /// The shorter of `longest` and half the watchdog timeout.
+  public Duration within(Duration longest) {
+    return patience
+        .map(whole -> whole.dividedBy(2))
+        .filter(half -> half.compareTo(longest) < 0)
+        .orElse(longest);
+  }
+
+  private void tell(String... words) throws InterruptedException {
+    if (socket.isEmpty()) {
+      return;
+    }
+    var line = new ArrayList<>(List.of("systemd-notify"));
+    line.addAll(List.of(words));
+    var command = Command.of(line).within(DEADLINE).with("NOTIFY_SOCKET", socket.get());
+    try {
+      var result = commands.run(command);
+      if (!result.succeeded()) {
+        warn(command, result.complaint());
+      }
+    } catch (CommandFailure failure) {
+      warn(command, String.valueOf(failure.getMessage()));
+    }
+  }
+
+  /// A failed notification must not stop the agent.
+  private static void warn(Command command, String why) {
+    LOG.log(
+        System.Logger.Level.WARNING,
+        () ->
+            "the supervisor was not told, and may start the agent anew: %s: %s"
+                .formatted(command, why));
+  }
+}

@@ -1,0 +1,584 @@
+package io.lumeo.agent.change;
+
+import static io.lumeo.agent.Workplace.GIB;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.agent.InstrumentedCommands;
+import io.lumeo.agent.Workplace;
+import io.lumeo.agent.process.ProcessIdentity;
+import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditRecord;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.commands.Command;
+import io.lumeo.common.Progress;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.UnfinishedPlan;
+import io.lumeo.testing.MemorySystem;
+import io.lumeo.testing.MemorySystem.Mishap;
+import io.lumeo.testing.ScriptedCommands;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeSet;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ChangeServiceTest {
+  private static final Author ANNA = Author.byHand("uid:0", "anna", "local");
+
+  @TempDir Path folder;
+  private Workplace place;
+  private MemorySystem system;
+  private String home;
+
+  @BeforeEach
+  void open() throws IOException {
+    place = new Workplace(folder);
+    system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
+    system.thinPool("vg0", "thin", 50 * GIB, GIB);
+    home = system.thinVolume("thin", "home", 10 * GIB);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    place.close();
+  }
+
+  private Intent intent() {
+    return Intent.scheduled("policy:daily", "snapshot.create", "host", home);
+  }
+
+  private Change snapshot(String name) {
+    return new Change.CreateSnapshot(home, name, null, false, true, new TreeSet<>());
+  }
+
+  private ActionResult attempt(Change change) throws IOException {
+    return attempt(system, change);
+  }
+
+  private ActionResult attempt(StorageSystem on, Change change) throws IOException {
+    return place.changes().attempt(on, intent(), change, "as scheduled", Progress.none());
+  }
+
+  private List<String> lines() {
+    return place.records().stream().map(ChangeServiceTest::line).toList();
+  }
+
+  private static String line(AuditRecord one) {
+    return one.entry().verb() + " " + one.entry().result().word();
+  }
+
+  @Test
+  void aChangeHasALineBeforeItAndOneAfterItWithTheSameHash() throws IOException {
+    assertThat(attempt(snapshot("one")).isGood()).isTrue();
+
+    assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create done");
+    var hashes = place.records().stream().map(one -> one.entry().decision()).distinct().toList();
+    assertThat(hashes).hasSize(1).first().asString().hasSize(64);
+    assertThat(place.records())
+        .allMatch(one -> one.entry().actor().equals("policy:daily"))
+        .allMatch(one -> one.entry().targets().equals(List.of(home)))
+        .allMatch(one -> one.entry().message().startsWith("host: as scheduled"));
+    assertThat(place.recorder().open("host")).isEmpty();
+  }
+
+  @Test
+  void aRefusalByARuleIsRecordedAndNothingIsAskedOfTheSystem() throws IOException {
+    var refused = place.changes().refuse(intent(), "the pool is too full for it");
+
+    assertThat(refused).isEqualTo(new ActionResult.Refused("the pool is too full for it"));
+    assertThat(lines()).containsExactly("snapshot.create refused");
+    assertThat(system.applied()).isEmpty();
+  }
+
+  @Test
+  void aGuardOfTheSystemIsARefusalAndNotAFailure() throws IOException {
+    attempt(snapshot("one"));
+
+    assertThat(attempt(snapshot("one"))).isInstanceOf(ActionResult.Refused.class);
+    assertThat(lines()).last().isEqualTo("snapshot.create refused");
+  }
+
+  @Test
+  void whatIsSoAlreadyIsDoneWithoutAChange() throws IOException {
+
+    assertThat(attempt(new Change.GrowFileSystem(home)))
+        .isInstanceOfSatisfying(
+            ActionResult.Done.class,
+            done -> assertThat(done.outcome().result()).isEqualTo(Outcome.Result.UNCHANGED));
+    assertThat(lines()).containsExactly("snapshot.create done");
+    assertThat(system.applied()).isEmpty();
+  }
+
+  @Test
+  void aDryRunSaysWhatWouldBeDoneAndChangesNothing() throws IOException {
+    var dry = place.changes().dryRun(true);
+
+    var would = dry.attempt(system, intent(), snapshot("one"), "as scheduled", Progress.none());
+    var refused = dry.refuse(intent(), "no");
+    var impossible =
+        dry.attempt(
+            system, intent(), new Change.Trash(home, Duration.ZERO), "try", Progress.none());
+
+    assertThat(dry.isDry()).isTrue();
+    assertThat(would.words()).isEqualTo("would take the thin snapshot one");
+    assertThat(would.isGood()).isTrue();
+    assertThat(refused.isGood()).isFalse();
+    assertThat(impossible.words()).isEqualTo("home was not made by Lumeo");
+    assertThat(lines()).containsOnly("snapshot.create dry-run").hasSize(3);
+    assertThat(system.applied()).isEmpty();
+  }
+
+  @Test
+  void aPersonsChangeIsRecordedUnderItsOwnVerbWithTheVolumesItTouched() throws Exception {
+    var made = place.changes().change(system, ANNA, snapshot("one")).volumes().getFirst();
+    place.changes().change(new ChangeRequest(system, ANNA, _ -> new Change.Rename(made, "two")));
+
+    assertThat(lines())
+        .containsExactly(
+            "begin.snapshot.create done",
+            "snapshot.create done",
+            "begin.snapshot.rename done",
+            "snapshot.rename done");
+    var entry = place.records("snapshot.create").getFirst().entry();
+    assertThat(entry.targets()).containsExactly(home, made);
+    assertThat(entry.system()).isEqualTo("host");
+    assertThat(entry.reason()).startsWith("by hand, by anna: take the thin snapshot one");
+  }
+
+  @Test
+  void ofTwoWhoAddToAVolumeAtOnceEachAdds() throws Exception {
+    var others =
+        new ArrayList<>(
+            List.of(new Change.ExtendVolume(home, 11 * GIB, Change.WithFileSystem.LEAVE)));
+    ChangeRequest.Wish oneMore =
+        seen -> {
+          if (!others.isEmpty()) {
+            place.changes().change(system, ANNA, others.removeFirst());
+          }
+          long bytes = seen.volume(home).orElseThrow().sizeBytes() + GIB;
+          return new Change.ExtendVolume(home, bytes, Change.WithFileSystem.LEAVE);
+        };
+
+    place.changes().change(new ChangeRequest(system, ANNA, oneMore));
+
+    assertThat(system.inventory().volume(home).orElseThrow().sizeBytes()).isEqualTo(12 * GIB);
+  }
+
+  @Test
+  void deletingAndExtendingMayUseTheReserveOfAFullDisk() {
+    Predicate<Change> mayUseReserve =
+        change ->
+            AuditLog.mayUseReserve(
+                ChangeVerbs.intent(ANNA, "host", change, Optional.empty()).verb());
+
+    assertThat(
+            List.<Change>of(
+                new Change.Trash(home, Duration.ZERO),
+                new Change.Purge(home),
+                new Change.Trim(home),
+                new Change.ExtendVolume(home, GIB, Change.WithFileSystem.GROW),
+                new Change.GrowFileSystem(home),
+                new Change.ExtendSnapshotStore(home, GIB),
+                new Change.ExtendPoolData("pool", GIB),
+                new Change.ExtendPoolMetadata("pool", GIB),
+                new Change.AddDevices("pool", List.of("/dev/spare"))))
+        .allMatch(mayUseReserve);
+    assertThat(List.of(snapshot("one"), new Change.RestoreFromTrash(home)))
+        .noneMatch(mayUseReserve);
+  }
+
+  @Test
+  void everyAppliedPlanIsAnnouncedAlsoWithoutARecord() throws Exception {
+    var changes = new ChangeService(place.time);
+    var heard = new ArrayList<Change>();
+    changes.subscribe((plan, _) -> heard.add(plan.change()));
+
+    changes.change(system, ANNA, snapshot("one"));
+    changes
+        .recordedIn(place.recorder())
+        .attempt(system, intent(), snapshot("two"), "as scheduled", Progress.none());
+    changes.change(system, ANNA, new Change.GrowFileSystem(home));
+    changes.dryRun(true).change(new ChangeRequest(system, ANNA, snapshot("three")));
+
+    assertThat(heard).containsExactly(snapshot("one"), snapshot("two"));
+    assertThat(lines()).hasSize(2);
+  }
+
+  @Test
+  void aDryRunAndWhatTheSystemRefusesDoNotOpenTheRecord() throws Exception {
+    ChangeService.RecorderSource never =
+        () -> {
+          throw new AssertionError("the record was opened");
+        };
+    var changes = new ChangeService(place.time).recordedIn(never);
+
+    var would = changes.dryRun(true).change(new ChangeRequest(system, ANNA, snapshot("one")));
+
+    assertThat(would.outcome()).isEmpty();
+    assertThat(would.view().steps()).hasSize(1);
+    assertThatThrownBy(() -> changes.change(system, ANNA, new Change.Trash(home, Duration.ZERO)))
+        .isInstanceOf(StorageFailure.Refused.class);
+  }
+
+  @Test
+  void aPlanThatSomebodyHasSeenIsNotReplacedByAnother() throws Exception {
+    var sequence = system.plan(snapshot("one")).sequence();
+    for (var request :
+        List.of(
+            new ChangeRequest(moving(1), ANNA, snapshot("one")).atSequence(sequence),
+            new ChangeRequest(system, ANNA, snapshot("one")).atSequence(sequence),
+            new ChangeRequest(moving(1), ANNA, snapshot("one")).confirmedBy(_ -> true))) {
+      assertThatThrownBy(() -> place.changes().change(request))
+          .isInstanceOf(StorageFailure.Moved.class);
+    }
+    assertThat(system.applied()).isEmpty();
+  }
+
+  @Test
+  void aPoolThatMovesInBetweenIsPlannedForAgain() throws IOException {
+    assertThat(attempt(moving(1), snapshot("one")).isGood()).isTrue();
+
+    assertThat(lines())
+        .containsExactly(
+            "begin.snapshot.create done",
+            "snapshot.create failed",
+            "begin.snapshot.create done",
+            "snapshot.create done");
+  }
+
+  @Test
+  void aPoolThatAlwaysMovesIsGivenUp() throws IOException {
+    assertThat(attempt(moving(100), snapshot("one")))
+        .isInstanceOfSatisfying(
+            ActionResult.Failed.class, failed -> assertThat(failed.uncertain()).isFalse());
+    assertThat(place.results("snapshot.create")).containsOnly(AuditResult.FAILED).hasSize(3);
+  }
+
+  /// The system, in which somebody changes the group right before the first `times` plans apply.
+  private StorageSystem moving(int times) {
+    var left = new int[] {times};
+    return (StorageSystem)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {StorageSystem.class},
+            (_, method, arguments) -> {
+              if (method.getName().equals("apply") && left[0]-- > 0) {
+                system.touch("vg0");
+              }
+              try {
+                return method.invoke(system, arguments);
+              } catch (java.lang.reflect.InvocationTargetException e) {
+                throw e.getCause();
+              }
+            });
+  }
+
+  @Test
+  void whateverADriverThrowsIsRecorded() throws IOException {
+    for (var mishap : EnumSet.complementOf(EnumSet.of(Mishap.CRASHES, Mishap.CRASHES_AFTERWARDS))) {
+      system.unreliable(new Random(1), 1, EnumSet.of(mishap));
+      assertThat(attempt(snapshot("s-" + mishap)).isGood()).isFalse();
+      system.reliable();
+    }
+    assertThat(lines()).noneMatch(line -> line.startsWith("begin"));
+    assertThat(place.results("snapshot.create")).containsOnly(AuditResult.FAILED);
+  }
+
+  @Test
+  void aChangeThatFailsAfterItWasBegunHasBothLinesAndIsInDoubt() throws IOException {
+    for (var mishap :
+        List.of(Mishap.HANGS, Mishap.HANGS_AFTERWARDS, Mishap.ANSWERS_GARBAGE, Mishap.IS_UNDONE)) {
+      var doubts = new ArrayList<Boolean>();
+      place.changes().subscribe((_, isInDoubt) -> doubts.add(isInDoubt));
+      var result = attempt(failingToApply(mishap), snapshot("s-" + mishap));
+      assertThat(result.isGood()).isFalse();
+      assertThat(doubts).as(mishap.name()).containsExactly(mishap != Mishap.IS_UNDONE);
+    }
+    assertThat(lines()).filteredOn(line -> line.startsWith("begin")).hasSize(4);
+    assertThat(place.results("snapshot.create"))
+        .containsExactly(
+            AuditResult.PARTIAL, AuditResult.PARTIAL, AuditResult.PARTIAL, AuditResult.FAILED);
+    assertThat(place.recorder().open("host")).isEmpty();
+  }
+
+  /// The system, with a mishap each time it applies a plan.
+  private StorageSystem failingToApply(Mishap mishap) {
+    return (StorageSystem)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {StorageSystem.class},
+            (_, method, arguments) -> {
+              if (method.getName().equals("apply")) {
+                system.unreliable(new Random(1), 1, EnumSet.of(mishap));
+              }
+              try {
+                return method.invoke(system, arguments);
+              } catch (java.lang.reflect.InvocationTargetException e) {
+                throw e.getCause();
+              } finally {
+                system.reliable();
+              }
+            });
+  }
+
+  @Test
+  void nothingIsDoneThatCannotBeRecorded() throws IOException {
+    place.close();
+
+    assertThatThrownBy(() -> attempt(snapshot("one"))).isInstanceOf(IOException.class);
+    assertThat(system.applied()).isEmpty();
+    place = new Workplace(folder);
+    assertThat(place.recorder().open("host")).isEmpty();
+  }
+
+  @Test
+  void aCrashInBetweenLeavesALineThatIsClosedAtTheNextStart() throws Exception {
+    var crashing = failingToApply(Mishap.CRASHES_AFTERWARDS);
+    assertThatThrownBy(() -> attempt(crashing, snapshot("one")))
+        .isInstanceOf(MemorySystem.Crash.class);
+    assertThat(lines()).containsExactly("begin.snapshot.create done");
+
+    place.restart();
+    assertThat(settle()).isTrue();
+
+    assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create partial");
+    assertThat(place.records().getLast().entry().reason()).contains("its end was not seen");
+    assertThat(place.recorder().open("host")).isEmpty();
+  }
+
+  @Test
+  void aLookThatNobodyEndedIsClosedAtTheNextStartAndNotBefore() throws Exception {
+    var intent = Intent.scheduled("uid:0", "snapshot.verify", "host", "uuid");
+    place.recorder().beginRead(intent, "uuid", "looking into it");
+    assertThat(settle()).isTrue();
+    assertThat(lines()).containsExactly("begin.snapshot.verify done");
+
+    place.restart();
+    assertThat(settle()).isTrue();
+
+    assertThat(lines()).containsExactly("begin.snapshot.verify done", "snapshot.verify failed");
+    assertThat(place.recorder().open("host")).isEmpty();
+  }
+
+  @Test
+  void aCrashBeforeAnythingWasDoneIsClosedAsThat() throws Exception {
+    var crashing = failingToApply(Mishap.CRASHES);
+    assertThatThrownBy(() -> attempt(crashing, snapshot("one")))
+        .isInstanceOf(MemorySystem.Crash.class);
+
+    place.restart();
+    assertThat(settle()).isTrue();
+
+    assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create failed");
+    assertThat(system.unfinished()).isEmpty();
+    assertThat(system.applied()).isEmpty();
+  }
+
+  @Test
+  void aHalfDonePlanOfAnotherProgramIsFinishedAndRecorded() throws Exception {
+    system.thickVolume("vg0", "data", 10 * GIB);
+    var data = system.inventory().volume("vg0/data").orElseThrow().uuid();
+    var plan = system.plan(new Change.ExtendVolume(data, 20 * GIB, Change.WithFileSystem.GROW));
+    system.unreliable(new Random(1), 1, EnumSet.of(Mishap.HALF));
+    assertThatThrownBy(() -> system.apply(plan, Progress.none()))
+        .isInstanceOf(StorageFailure.Partial.class);
+    system.reliable();
+
+    assertThat(settle()).isTrue();
+
+    assertThat(lines()).containsExactly("begin.plan.finish done", "plan.finish done");
+    var grown = system.inventory().volume(data).orElseThrow();
+    assertThat(grown.fileSystem().usage().sizeBytes()).isEqualTo(grown.sizeBytes());
+    assertThat(settle()).isTrue();
+    assertThat(place.problems().of("host")).isEmpty();
+  }
+
+  @Test
+  void aPlanThatCannotBeFinishedIsTroubleUntilItIs() throws Exception {
+    var crashing = failingToApply(Mishap.HANGS);
+    attempt(crashing, snapshot("one"));
+
+    var unwilling = failingTo("finish", system);
+    assertThat(recovery(unwilling).settle()).isFalse();
+    assertThat(place.problems().of("host"))
+        .singleElement()
+        .satisfies(problem -> {
+          assertThat(problem.code()).isEqualTo(ProblemCode.PLAN_UNFINISHED);
+          assertThat(problem.detail()).contains("take the thin snapshot one");
+        });
+
+    assertThat(settle()).isTrue();
+    assertThat(place.problems().of("host")).isEmpty();
+    assertThat(place.isIntact()).isTrue();
+  }
+
+  /// Somebody changes something by hand beside the agent: that is theirs to end while they live.
+  @Test
+  void whatAnotherProcessHasOpenIsLeftToItUntilItHasEnded() throws Exception {
+    var plan = system.plan(snapshot("one"));
+    place.recorder().begin(intent(), plan, "by hand");
+    holds(ProcessIdentity.of(ProcessHandle.current().parent().orElseThrow().pid()));
+    assertThat(recovery(system).isNeeded()).isFalse();
+    assertThat(settle()).isTrue();
+    assertThat(place.recorder().open("host")).hasSize(1);
+
+    // A later process has the same number.
+    holds(new ProcessIdentity(ProcessHandle.current().parent().orElseThrow().pid(), 1));
+    assertThat(recovery(system).isNeeded()).isTrue();
+    assertThat(settle()).isTrue();
+    assertThat(recovery(system).isNeeded()).isFalse();
+    assertThat(place.recorder().elsewhere()).isEmpty();
+    assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create failed");
+  }
+
+  /// Two that ask on either side of a clock being set must be told the same.
+  @Test
+  void aProcessIsKnownByTheKernelsTicksAndNotByTheTimeOfDay() throws Exception {
+    var stat = Files.readString(Path.of("/proc/self/stat"));
+    var ticks = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[19];
+    assertThat(ProcessIdentity.self().startTicks()).isPositive().isEqualTo(Long.parseLong(ticks));
+    assertThat(ProcessIdentity.self().isElsewhere()).isFalse();
+    assertThat(ProcessIdentity.of(Long.MAX_VALUE).startTicks()).isZero();
+  }
+
+  /// The look shows it as begun, and by the time that is answered it has ended.
+  @Test
+  void aPlanThatEndsWhileTheHostIsLookedAtIsNotAbandoned() throws Exception {
+
+    var begun = new ArrayBlockingQueue<Plan>(1);
+    var seen = new CountDownLatch(1);
+    var slow =
+        instead(
+            "apply",
+            arguments -> {
+              begun.add((Plan) arguments[0]);
+              seen.await();
+              return system.apply((Plan) arguments[0], Progress.none());
+            });
+    var working =
+        Thread.ofVirtual()
+            .start(() -> {
+              try {
+                attempt(slow, snapshot("one"));
+              } catch (IOException e) {
+                throw new AssertionError(e);
+              }
+            });
+    var plan = begun.take();
+    var looking =
+        instead(
+            "unfinished",
+            _ -> {
+              seen.countDown();
+              working.join();
+              return List.of(new UnfinishedPlan(plan, place.time.instant(), 0));
+            });
+    var recovery = new PlanRecovery(Workplace.host(looking), place.state());
+
+    assertThat(recovery.settle()).isTrue();
+    assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create done");
+  }
+
+  private interface Answer {
+    Object to(Object[] arguments) throws Exception;
+  }
+
+  private StorageSystem instead(String method, Answer answer) {
+    return (StorageSystem)
+        Proxy.newProxyInstance(
+            ChangeServiceTest.class.getClassLoader(),
+            new Class<?>[] {StorageSystem.class},
+            (_, called, arguments) ->
+                called.getName().equals(method)
+                    ? answer.to(arguments)
+                    : called.invoke(system, arguments));
+  }
+
+  private void holds(ProcessIdentity holder) {
+    place
+        .state()
+        .database()
+        .write(handle ->
+            handle.execute(
+                "UPDATE ledger_holder SET process = ?, started = ?",
+                holder.id(),
+                holder.startTicks()));
+  }
+
+  private static StorageSystem failingTo(String method, StorageSystem system) {
+    return (StorageSystem)
+        Proxy.newProxyInstance(
+            ChangeServiceTest.class.getClassLoader(),
+            new Class<?>[] {StorageSystem.class},
+            (_, called, arguments) -> {
+              if (called.getName().equals(method)) {
+                throw new StorageFailure.Busy("somebody else is at it");
+              }
+              try {
+                return called.invoke(system, arguments);
+              } catch (java.lang.reflect.InvocationTargetException e) {
+                throw e.getCause();
+              }
+            });
+  }
+
+  private boolean settle() throws Exception {
+    return recovery(system).settle();
+  }
+
+  private PlanRecovery recovery(StorageSystem with) {
+    return new PlanRecovery(Workplace.host(with), place.state());
+  }
+
+  @Test
+  void theRecordHoldsTheCommandsThatWereReallyRun() throws Exception {
+    var commands =
+        new InstrumentedCommands(
+            ScriptedCommands.answering(command ->
+                command.program().equals("memory")
+                    ? ScriptedCommands.failure(5, "no")
+                    : ScriptedCommands.success("")),
+            place.time);
+    var running =
+        (StorageSystem)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {StorageSystem.class},
+                (_, method, arguments) -> {
+                  if (method.getName().equals("apply")) {
+                    commands.run(Command.of("lvm", "fullreport"));
+                    commands.run(Command.of(((Plan) arguments[0]).steps().getFirst().arguments()));
+                  }
+                  return method.invoke(system, arguments);
+                });
+    commands.run(Command.of("memory", "nobody listens"));
+    attempt(running, snapshot("one"));
+
+    assertThat(place.records("snapshot.create").getFirst().entry().executed())
+        .singleElement()
+        .satisfies(executed -> {
+          assertThat(executed.argv()).containsExactly("memory", "take the thin snapshot one");
+          assertThat(executed.exit()).isEqualTo(5);
+        });
+    assertThat(commands.host()).isEqualTo("scripted");
+  }
+}

@@ -1,0 +1,55 @@
+package io.lumeo.agent.change;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.agent.process.ProcessIdentity;
+import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditLocation;
+import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditQuery;
+import io.lumeo.audit.AuditRecord;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.audit.Redaction;
+import io.lumeo.audit.Verification;
+import io.lumeo.state.Database;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PendingChangeTest {
+  @Test
+  void onlyWhatAnEndedProcessLeftIsSettledAndOnlyOnce(@TempDir Path folder) throws IOException {
+    var place = new AuditLocation(folder.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
+    try (var state = Database.open(folder.resolve("state.db"));
+        var audit =
+            AuditLog.open(place, state, InstantSource.system(), new Random(1), Redaction.none())) {
+      var parent = ProcessIdentity.of(ProcessHandle.current().parent().orElseThrow().pid());
+      var intent = AuditEntry.of("owner", "local", "begin.volume.delete", AuditResult.DONE, "");
+      for (var ticks : List.of(parent.startTicks() + 1, parent.startTicks())) {
+        audit.begin(intent.about(List.of(), "process-%d-%d-0".formatted(parent.id(), ticks)));
+      }
+      audit.begin(intent.about(List.of(), "of a plan"));
+      PendingChange.begin(audit, intent.outcome(AuditResult.DONE, ""));
+
+      var open = withoutOutcome(audit);
+      PendingChange.settle(audit, open);
+      PendingChange.settle(audit, open);
+
+      assertThat(withoutOutcome(audit))
+          .extracting(AuditRecord::sequence)
+          .containsExactly(2L, 3L, 4L);
+      var last = audit.find(AuditQuery.latest(1)).getFirst();
+      assertThat(last.sequence()).isEqualTo(5);
+      assertThat(last.entry().result()).isEqualTo(AuditResult.PARTIAL);
+    }
+  }
+
+  private static List<AuditRecord> withoutOutcome(AuditLog audit) throws IOException {
+    return ((Verification.Intact) audit.verify()).withoutOutcome();
+  }
+}

@@ -1,0 +1,150 @@
+package io.lumeo.agent.forecast;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.agent.SpaceCounts;
+import io.lumeo.agent.watch.Configured;
+import io.lumeo.agent.watch.Fleet;
+import io.lumeo.agent.watch.Monitors;
+import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.agent.watch.SnapshotSpaceRound;
+import io.lumeo.forecasts.Measure;
+import io.lumeo.forecasts.Sample;
+import io.lumeo.forecasts.Samples;
+import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.policies.Bucket;
+import io.lumeo.policies.RunKey;
+import io.lumeo.policies.SnapshotTags;
+import io.lumeo.state.Database;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.naming.OwnTags;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A pool of 100 GiB that grows by a GiB a day, with a snapshot of each of the last twelve months.
+/// Each holds 2 GiB that the next one does not, of which 1 GiB is in no older one either.
+class SnapshotSpaceTest {
+  private static final Instant NOW = Instant.parse("2026-12-31T00:00:00Z");
+  private static final long GIB = Fleet.GIB;
+
+  private final Map<String, SnapshotSpace> spaces = new HashMap<>();
+  private Inventory inventory;
+  private Pool pool;
+  private HostForecast outlook;
+
+  @BeforeEach
+  void foresee() {
+    var host = Fleet.host("db1").with(Fleet.thin("a"));
+    for (var month = 1; month <= 12; month++) {
+      var at = Instant.parse("2026-%02d-15T00:00:00Z".formatted(month));
+      var run = new RunKey("p", at);
+      var name = "a-%02d".formatted(month);
+      host.with(
+          Fleet.tagged(
+              Fleet.thinSnapshot(name, "a-uuid", at),
+              SnapshotTags.of(run, "a-uuid", new TreeSet<>())));
+      spaces.put(name + "-uuid", new SnapshotSpace(name + "-uuid", GIB, 2 * GIB));
+    }
+    inventory = host.inventory(NOW);
+    pool = inventory.pool(Fleet.POOL).orElseThrow();
+    var history = new ArrayList<Sample>();
+    for (var day = 60; day >= 0; day--) {
+      history.add(
+          new Sample(
+              NOW.minus(Duration.ofDays(day)), (double) (host.poolUsedBytes - day * GIB / 2)));
+    }
+    var key = new SeriesKey("db1", Fleet.POOL, Measure.DATA_USED);
+    outlook = HostForecast.of(inventory, Map.of(key, history), Map.of(), spaces, List.of(), NOW);
+  }
+
+  @Test
+  void theOldestGiveBackWhatOnlyTheyShareAndOthersOnlyTheirOwn() {
+    var snapshots = new ReclaimableSpace(inventory, spaces);
+    assertThat(snapshots.freedBytes(pool, Set.of("a-01-uuid", "a-02-uuid"))).isEqualTo(4 * GIB);
+    assertThat(snapshots.freedBytes(pool, Set.of("a-02-uuid", "a-03-uuid"))).isEqualTo(2 * GIB);
+    assertThat(snapshots.freedBytes(pool, Set.of("a-01-uuid", "a-03-uuid"))).isEqualTo(3 * GIB);
+    assertThat(snapshots.oldest(pool, 2)).containsExactlyInAnyOrder("a-01-uuid", "a-02-uuid");
+  }
+
+  @Test
+  void whatNobodyNeedsIsOfferedWithTheDaysThatItGains() {
+    assertThat(OnDemandMonitoring.relief(outlook, pool).orElseThrow())
+        .matches("deleting 10 snapshots frees about 20 GiB, \\+(39|40) days");
+  }
+
+  @Test
+  void halfAsManyMonthsAreSixSnapshotsLess() {
+    var configuration =
+        Configured.with(
+            "policies: [{id: p, volumes: [{name: a}], schedule: '@monthly',"
+                + " retention: {daily: 0, weekly: 0, monthly: 12}}]\n");
+    var suppositions = new Scenarios(configuration, inventory, outlook, NOW);
+    var six = suppositions.whatIf(pool, new Scenario.Keep("p", Bucket.MONTH, 6)).orElseThrow();
+    assertThat(six.bytes()).isEqualTo(12.0 * GIB);
+    assertThat(six.change()).isEqualTo("p keeping 6 monthly snapshots");
+    assertThat(six.gained()).isBetween(Duration.ofDays(23), Duration.ofDays(25));
+    var none = suppositions.whatIf(pool, new Scenario.Keep("", Bucket.MONTH, 0)).orElseThrow();
+    assertThat(none.bytes()).as("the newest two stay").isEqualTo(20.0 * GIB);
+    var three = suppositions.whatIf(pool, new Scenario.DeleteOldest(3)).orElseThrow();
+    assertThat(three.bytes()).isEqualTo(6.0 * GIB);
+    assertThat(suppositions.whatIf(pool, new Scenario.Keep("q", Bucket.MONTH, 0)))
+        .hasValueSatisfying(other -> assertThat(other.bytes()).isZero());
+  }
+
+  @Test
+  void whatAListHasCountedOfTheTrashReachesTheAdvice(@TempDir Path folder) throws Exception {
+    var trashed =
+        Fleet.thinSnapshot("old", "a-uuid", NOW)
+            .withTags(new TreeSet<>(Set.of(OwnTags.trash("b"))));
+    var seen = Fleet.host("db1").with(trashed).inventory(NOW);
+    new SpaceCounts(SpaceCounts.at(Map.of("old-uuid", 7L, "a-uuid", 9L), NOW), Map.of())
+        .write(folder, Fleet.POOL);
+
+    assertThat(SpaceCounts.snapshots(folder, seen).values())
+        .containsExactly(new SnapshotSpace("old-uuid", 7, 7));
+  }
+
+  @Test
+  void whatSnapshotsHoldIsReadAndKept(@TempDir Path folder) throws Exception {
+    var host = Fleet.host("db1").with(Fleet.thinSnapshot("a-1", "a-uuid", NOW));
+    host.spaces = List.of(new SnapshotSpace("a-1-uuid", 3, 4));
+    try (var database = Database.open(folder.resolve("state.db"))) {
+      var monitors = new Monitors(Samples.open(database), (settings, at) -> Map.of());
+      monitors.look(host.seen(NOW));
+      try (var round = new SnapshotSpaceRound(monitors, () -> folder)) {
+        assertThat(round.perform(NOW)).isAfter(NOW);
+        await().until(() -> !SpaceCounts.read(folder, Fleet.POOL).byUuid().isEmpty());
+      }
+      var seen = host.inventory(NOW);
+      var kept = SpaceCounts.read(folder, Fleet.POOL);
+      assertThat(kept.byUuid()).containsEntry("a-1-uuid", new SpaceCounts.Count(3, NOW));
+      assertThat(SpaceCounts.snapshots(folder, seen).values())
+          .containsExactlyElementsOf(host.spaces);
+
+      kept.with(SpaceCounts.at(Map.of("a-1-uuid", 2L, "gone", 9L), NOW), seen, Fleet.POOL)
+          .write(folder, Fleet.POOL);
+      host.spaces = null;
+      monitors.look(host.seen(NOW));
+      try (var failing = new SnapshotSpaceRound(monitors, () -> folder)) {
+        failing.perform(NOW);
+      }
+      assertThat(SpaceCounts.read(folder, Fleet.POOL).byUuid()).containsOnlyKeys("a-1-uuid");
+      assertThat(SpaceCounts.snapshots(folder, seen).values())
+          .as("a list's count reaches forecasts, and a failed count leaves it")
+          .containsExactly(new SnapshotSpace("a-1-uuid", 2, 4));
+    }
+  }
+}

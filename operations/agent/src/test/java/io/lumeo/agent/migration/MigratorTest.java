@@ -1,0 +1,401 @@
+package io.lumeo.agent.migration;
+
+import static io.lumeo.agent.Workplace.GIB;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.RunContext;
+import io.lumeo.agent.Workplace;
+import io.lumeo.agent.change.AdmissionCheck;
+import io.lumeo.agent.change.Author;
+import io.lumeo.agent.migration.Migrator.Sides;
+import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.agent.runs.Replicator;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.RunNow;
+import io.lumeo.agent.runs.SnapshotScheduler;
+import io.lumeo.common.Progress;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.PolicyEditor;
+import io.lumeo.configuration.settings.HostSettings;
+import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.content.Extent;
+import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.storage.plan.Plan;
+import io.lumeo.storage.plan.UnfinishedPlan;
+import io.lumeo.testing.MemorySystem;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A person's work on a migration beside an agent that runs its policy. The agent's rounds are
+/// called at the worst moments, on the same thread.
+class MigratorTest implements Migrator.Site {
+  private static final String FAR = "  - {name: far, kind: lvm, ssh: far}\n";
+
+  @TempDir Path folder;
+
+  private Workplace place;
+  private List<SourceText> sources;
+  private Configuration configuration;
+  private MemorySystem near;
+  private MemorySystem far;
+  private String home;
+
+  /// What the agent has read before its round: it may be old by then.
+  private List<ResolvedPolicy> policiesHere = List.of();
+
+  private List<ResolvedPolicy> policiesThere = List.of();
+  private Inventory seen;
+
+  private boolean isWritable = true;
+
+  private Event beforeEachChange = () -> {};
+  private Event beforeRemoval = () -> {};
+  private Event whileWaiting = () -> {};
+
+  private interface Event {
+    void happen() throws Exception;
+
+    default void force() {
+      try {
+        happen();
+      } catch (Exception e) {
+        throw new AssertionError(e);
+      }
+    }
+  }
+
+  @BeforeEach
+  void begin() throws IOException {
+    place = new Workplace(folder);
+    configuration = place.configure(FAR);
+    var main = "state: %s\nhosts:\n  - {name: host, kind: lvm}\n%s".formatted(folder, FAR);
+    sources = List.of(new SourceText("lumeo.yaml", main));
+    near = system("host");
+    far = system("far");
+    home = near.thinVolume("thin", "home", GIB);
+    near.setMounted(home, false);
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    place.close();
+  }
+
+  @Test
+  void noRunComesBetweenTheStepsOfAFinishOrAfterIt() throws Exception {
+    var sides = start(Optional.empty());
+    catchUpThrice(sides);
+    look();
+    runAgent();
+    assertThat(List.of(near, far))
+        .allMatch(side ->
+            side.contents().volumes().stream().anyMatch(one -> OwnTags.isInTrash(one.tags())));
+    catchUpThrice(sides);
+    write();
+    migrator().snapshot(sides); // which is to be copied
+    look();
+    beforeEachChange = this::assertAgentDoesNothing;
+    beforeRemoval = this::assertAgentDoesNothing;
+
+    var moved = migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {});
+
+    assertAgentDoesNothing();
+    assertThat(near.holdsSame(home, far, moved.uuid())).isTrue();
+    assertThat(moved.volume()).isEqualTo("far:vg/home");
+    assertThat(configuration.policies()).isEmpty();
+    assertThat(names(near)).hasSize(2).allMatch(name -> name.matches("home-(moved|last)-.*"));
+    assertThat(names(far)).hasSize(2).contains("home");
+    assertThat(folder).isDirectoryNotContaining("glob:**/move-*");
+  }
+
+  @Test
+  void noRunComesBetweenTheStepsOfACancelOrAfterIt() throws Exception {
+    var sides = start(Optional.empty());
+    write();
+    look();
+    runAgent();
+    look();
+    assertThat(names(far)).isNotEmpty();
+    beforeEachChange = this::assertAgentDoesNothing;
+
+    assertThat(migrator().cancel(sides)).isEmpty();
+
+    assertAgentDoesNothing();
+    assertThat(names(near)).containsExactly("home");
+    assertThat(names(far)).isEmpty();
+  }
+
+  @Test
+  void aFinishWaitsForARunAndARunByHandIsRefusedMeanwhile() throws Exception {
+    var sides = start(Optional.empty());
+    var context = place.on(Workplace.host(near));
+    var policy = ResolvedPolicy.of(sides.migration().policy());
+    var run = MigrationLocks.forRun(context, policy).orElseThrow();
+    whileWaiting =
+        () -> {
+          assertThat(near.applied()).isEmpty();
+          run.close();
+        };
+    beforeRemoval =
+        () ->
+            assertThatThrownBy(() -> RunNow.run(context, policy, near.contents()))
+                .hasMessageContaining("somebody is working on the migration");
+
+    migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {});
+
+    assertThatThrownBy(() -> migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {}))
+        .hasMessageContaining("is under way");
+  }
+
+  @Test
+  void aPolicyThatCannotBeRemovedCostsNeitherTheAddressNorAnotherCopy() throws Exception {
+    var sides = start(Optional.empty());
+    write();
+    migrator().snapshot(sides);
+    var id = sides.migration().id();
+    beforeRemoval = () -> sources = sources.subList(0, 1); // the policy is out of reach
+
+    assertThatThrownBy(() -> migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {}))
+        .hasMessageContainingAll("it has moved to far:vg/home", id, "finish again");
+
+    var back =
+        new Migrator.Target(
+            configuration.hosts().getFirst(), Optional.empty(), Optional.empty(), null);
+    var there = new NameResolver(far.contents());
+    assertThatThrownBy(() -> migrator().propose(there, "home", back, "@daily", new Random(2)))
+        .hasMessageEndingWith("finish it first: finish-migration host:" + id);
+    assertThat(sides.status().state()).isEqualTo(MigrationStatus.State.FINISHING);
+    migrator().snapshot(sides);
+    look();
+    assertAgentDoesNothing();
+  }
+
+  @Test
+  void theAgentKeepsFewCopiesOnAHostThatItDoesNotLookAfter() throws Exception {
+    var sides = start(Optional.of("root@far"));
+    for (int hour = 0; hour < 5; hour++) {
+      write();
+      migrator().snapshot(sides);
+      new Replicator(place.on(sides.source()), _ -> Optional.of(sides.target())).round();
+    }
+
+    assertThat(configuration.hosts()).hasSize(2).doesNotContain(sides.target().settings());
+    assertThat(names(far)).hasSize(3); // the two that are kept, and the latest
+    assertThat(migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {}).volume())
+        .isEqualTo("root@far:vg/home");
+  }
+
+  @Test
+  void nothingIsBegunIfThePolicyCouldNotBeRemovedAtTheEnd() throws Exception {
+    var sides = start(Optional.empty());
+    isWritable = false;
+
+    assertThatThrownBy(() -> migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {}))
+        .hasMessage("not writable");
+    assertThatThrownBy(() -> migrator().cancel(sides)).hasMessage("not writable");
+
+    assertThat(List.of(near.applied(), far.applied())).allMatch(List::isEmpty);
+  }
+
+  @Test
+  void aFinishThatWaitsForTheWriterGivesWayToACancel() throws Exception {
+    var sides = start(Optional.empty());
+    var context = place.on(Workplace.host(near));
+    var author = migrator().author();
+    var run =
+        new MigrationRun(
+            sides.migration(), context, sides.target(), context.state().changes(), author);
+    var ofFinish = new MigrationLocks(configuration);
+    assertThat(ofFinish.add(MigrationLocks.ofCopying(sides.migration()))).isTrue();
+    near.setOpen(home, true);
+    whileWaiting =
+        () -> {
+          var cutover = new Cutover(run, Progress.none(), _ -> {});
+          assertThatThrownBy(() -> cutover.finish(Optional.empty(), Duration.ofHours(1)))
+              .isInstanceOf(StorageFailure.Cancelled.class);
+          ofFinish.close();
+        };
+
+    assertThat(migrator().cancel(sides)).isEmpty();
+
+    assertThat(names(near)).containsExactly("home");
+    assertThat(names(far)).isEmpty();
+    assertThat(folder).isDirectoryNotContaining("glob:**/move-*");
+  }
+
+  @Test
+  void onAHostThatItDoesNotLookAfterTheAgentEndsPlansAndNoInspection() throws Exception {
+    var sides = start(Optional.of("root@far"));
+    migrator().snapshot(sides);
+    var pool = CopyTarget.on(sides.target(), Optional.empty()).pool().uuid();
+    var tags = new TreeSet<>(List.of(OwnTags.VERIFY));
+    var source =
+        far.apply(
+            far.plan(new Change.CreateVolume(pool, "looked-into", GIB, new TreeSet<>())),
+            Progress.none());
+    var inspection =
+        new Change.CreateClone(source.volumes().getFirst(), "lumeo-verify-1", true, tags);
+    var clone = far.apply(far.plan(inspection), Progress.none()).volumes().getFirst();
+    var own = unfinished(new Change.Purge("half a copy"), pool);
+    var ended = new ArrayList<UnfinishedPlan>();
+    var system =
+        new ForwardingSystem(far) {
+          @Override
+          public List<UnfinishedPlan> unfinished() {
+            return List.of(MigratorTest.unfinished(new Change.Purge(clone), pool), own);
+          }
+
+          @Override
+          public Outcome finish(UnfinishedPlan half, Progress progress) {
+            ended.add(half);
+            return Outcome.ended(half.plan().id());
+          }
+        };
+
+    new Replicator(place.on(sides.source()), _ -> Optional.of(sides.target().with(system))).round();
+
+    assertThat(ended).containsExactly(own);
+  }
+
+  private static UnfinishedPlan unfinished(Change change, String pool) {
+    List<String> none = List.of();
+    var plan = new Plan("left", "far", change, pool, 1, none, List.of(), none, none);
+    return new UnfinishedPlan(plan, Instant.EPOCH, 0);
+  }
+
+  private MemorySystem system(String name) {
+    return new MemorySystem(name, place.time)
+        .group("vg", 100 * GIB)
+        .thinPool("vg", "thin", 50 * GIB, GIB);
+  }
+
+  private static List<String> names(MemorySystem system) {
+    return system.contents().volumes().stream().map(Volume::name).toList();
+  }
+
+  private void write() {
+    place.time.pass(Duration.ofHours(1));
+    near.overwrite(home, new Extent(0, 1 << 16));
+  }
+
+  /// That leaves work for retention on both sides.
+  private void catchUpThrice(Sides sides) throws Exception {
+    for (int hour = 0; hour < 3; hour++) {
+      write();
+      migrator().catchUp(sides);
+    }
+  }
+
+  private Migrator migrator() {
+    return new Migrator(this, Author.byHand("uid:0", "anna", "local"), place.time, Progress.none());
+  }
+
+  private Sides start(Optional<String> address) throws Exception {
+    var host = address.isPresent() ? other() : configuration.hosts().getLast();
+    var target = new Migrator.Target(host, address, Optional.empty(), null);
+    var names = new NameResolver(near.contents());
+    return migrator().start(migrator().propose(names, "home", target, "* * * * *", new Random(1)));
+  }
+
+  private static HostSettings other() {
+    return new HostSettings("other", new HostSettings.RemoteLvm("other", Duration.ofMinutes(2)));
+  }
+
+  // --- the agent
+
+  private void look() {
+    policiesHere = configuration.policiesOn("host").stream().map(ResolvedPolicy::of).toList();
+    policiesThere = configuration.policiesOn("far").stream().map(ResolvedPolicy::of).toList();
+    seen = near.contents();
+  }
+
+  /// Twice, as the first look at a schedule only notes the time.
+  private void runAgent() throws Exception {
+    var here = place.on(Workplace.host(near));
+    var there = place.on(Workplace.host(far));
+    for (int round = 0; round < 2; round++) {
+      place.time.pass(Duration.ofMinutes(1));
+      new SnapshotScheduler(here).round(policiesHere, seen);
+      new SnapshotScheduler(there).round(policiesThere);
+      new Replicator(here, _ -> Optional.of(there.host())).round();
+    }
+  }
+
+  private void assertAgentDoesNothing() throws Exception {
+    var before = List.of(near.applied(), far.applied());
+    runAgent();
+    assertThat(List.of(near.applied(), far.applied())).isEqualTo(before);
+  }
+
+  // --- the site
+
+  @Override
+  public PolicyEditor editor() {
+    return new PolicyEditor(sources, configuration);
+  }
+
+  @Override
+  public void edit(String verb, String policy, Migrator.Edit edit) throws StorageFailure {
+    if (verb.equals("remove")) {
+      beforeRemoval.force();
+    }
+    sources = edit.of(editor());
+    configuration = place.configure(FAR + (sources.size() > 1 ? sources.getLast().text() : ""));
+  }
+
+  @Override
+  public void checkWritable(List<SourceText> wanted) throws StorageFailure {
+    if (!isWritable) {
+      throw new StorageFailure.Refused("not writable");
+    }
+  }
+
+  @Override
+  public HostSetup open(Configuration ignored, HostSettings host) {
+    var system =
+        new ForwardingSystem(host.name().equals("host") ? near : far) {
+          @Override
+          public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+            beforeEachChange.force();
+            return super.apply(plan, progress);
+          }
+        };
+    return new HostSetup(host, system, Workplace.host(system).commands());
+  }
+
+  @Override
+  public AdmissionCheck guards(Sides sides) {
+    return (_, _) -> new AdmissionCheck.Open();
+  }
+
+  @Override
+  public <T> T within(Sides sides, Migrator.Work<RunContext, T> work)
+      throws StorageFailure, IOException, InterruptedException {
+    return work.with(place.on(sides.source()));
+  }
+
+  @Override
+  public void waiting() {
+    whileWaiting.force();
+  }
+}

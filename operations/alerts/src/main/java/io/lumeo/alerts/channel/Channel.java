@@ -1,0 +1,54 @@
+package io.lumeo.alerts.channel;
+
+import io.lumeo.alerts.AlertText;
+import io.lumeo.alerts.Message;
+import io.lumeo.alerts.Notice;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/// A notification channel, as it is configured. Implementations are thread-safe, enforce their own
+/// timeout and keep secrets out of exceptions.
+
+public interface Channel {
+  /// Twelve attempts in about three hours.
+  int DEFAULT_RETRIES = 11;
+
+  /// The name it has in the configuration.
+  String name();
+
+  /// Delivers a message. It may come twice with the same id, since the first try may have arrived
+  /// unacknowledged.
+  ///
+  /// @throws DeliveryFailure if the receiver did not take it
+  void deliver(Message message, ChannelContext context) throws DeliveryFailure;
+
+  /// How often a failed delivery is tried again.
+  default int retries() {
+    return DEFAULT_RETRIES;
+  }
+
+  /// The secrets that it reads.
+  default Stream<SecretSource> secrets() {
+    return Stream.of();
+  }
+
+  /// Whether it wants all firing alerts at each evaluation, because the receiver expires those that
+  /// are not resent.
+  default boolean wantsWhatStands() {
+    return false;
+  }
+
+  /// Sends a message that says it is a test, at once and without retries.
+  default Delivery test(ChannelContext context) {
+    var now = context.clock().instant();
+    var text =
+        new AlertText(
+            "This is a test of channel " + name(),
+            "Nothing is wrong: somebody wanted to see whether messages arrive here.",
+            List.of("Nothing is to be done."));
+    var notice = Notice.info("Test", Map.of("channel", name()), text, now);
+    var message = new Message("test-" + now.toEpochMilli(), now, List.of(notice));
+    return Delivery.attempt(name(), message.id(), 1, 0, now, now, () -> deliver(message, context));
+  }
+}

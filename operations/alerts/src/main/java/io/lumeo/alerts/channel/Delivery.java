@@ -1,0 +1,63 @@
+package io.lumeo.alerts.channel;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/// One attempt to deliver a message, for the record.
+///
+/// @param message the message's id
+/// @param attempt counted from 1
+/// @param reason why it failed; empty when it did not
+public record Delivery(
+    String channel, String message, int attempt, Instant at, Result result, String reason) {
+  private static final Duration FIRST_WAIT = Duration.ofSeconds(10);
+  private static final Duration LONGEST_WAIT = Duration.ofMinutes(30);
+  private static final Duration TOO_OLD = Duration.ofDays(1);
+
+  /// How it ended.
+  public enum Result {
+    DELIVERED,
+    /// It is tried again later.
+    DELAYED,
+    /// It is not tried again.
+    GIVEN_UP
+  }
+
+  /// Sends one message.
+  @FunctionalInterface
+  public interface Sender {
+    void send() throws DeliveryFailure;
+  }
+
+  /// Makes one attempt. A message is given up when its retries are used up, or after a day.
+  ///
+  /// @param queuedAt since when the message waits
+  public static Delivery attempt(
+      String channel,
+      String message,
+      int attempt,
+      int retries,
+      Instant queuedAt,
+      Instant now,
+      Sender sender) {
+    try {
+      if (queuedAt.plus(TOO_OLD).isBefore(now)) {
+        throw DeliveryFailure.lasting("it waited for a day and is of no use any more");
+      }
+      sender.send();
+      return new Delivery(channel, message, attempt, now, Result.DELIVERED, "");
+    } catch (DeliveryFailure e) {
+      var result = e.isPermanent() || attempt > retries ? Result.GIVEN_UP : Result.DELAYED;
+      return new Delivery(channel, message, attempt, now, result, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /// When the next attempt is due, if there is one. Each wait is twice as long as the one before.
+  public Optional<Instant> retryAt() {
+    var wait = FIRST_WAIT.multipliedBy(1L << Math.min(attempt - 1, 30));
+    return result == Result.DELAYED
+        ? Optional.of(at.plus(wait.compareTo(LONGEST_WAIT) > 0 ? LONGEST_WAIT : wait))
+        : Optional.empty();
+  }
+}

@@ -1,0 +1,168 @@
+package io.lumeo.alerts.channel;
+
+import io.lumeo.alerts.Message;
+import io.lumeo.alerts.Words;
+import jakarta.mail.Message.RecipientType;
+import jakarta.mail.MessagingException;
+import jakarta.mail.SendFailedException;
+import jakarta.mail.Session;
+import jakarta.mail.Transport;
+import jakarta.mail.internet.AddressException;
+import jakarta.mail.internet.InternetAddress;
+import jakarta.mail.internet.MimeBodyPart;
+import jakarta.mail.internet.MimeMessage;
+import jakarta.mail.internet.MimeMultipart;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.stream.Stream;
+
+/// A channel that sends email by SMTP (RFC 5321), as plain text and HTML.
+///
+/// @param user empty to send without logging in
+/// @param timeout for each step of the exchange, greater than 0
+public record SmtpChannel(
+    String name,
+    String server,
+    int port,
+    Security security,
+    Optional<String> user,
+    Optional<SecretSource> password,
+    String from,
+    List<String> to,
+    Duration timeout,
+    int retries)
+    implements Channel {
+
+  /// How the connection is protected.
+  public enum Security {
+    /// Upgraded to TLS, or nothing is sent (RFC 3207).
+    STARTTLS,
+    /// From the first byte (RFC 8314).
+    TLS,
+    /// Not at all; then no password is sent either.
+    NONE
+  }
+
+  public SmtpChannel {
+    if (user.isPresent() != password.isPresent()) {
+      throw new IllegalArgumentException(
+          "%s needs both a user and a password, or neither".formatted(server));
+    }
+    if (user.isPresent() && security == Security.NONE) {
+      throw new IllegalArgumentException(
+          "the password for %s would be sent in the clear; use STARTTLS or TLS".formatted(server));
+    }
+    if (to.isEmpty()) {
+      throw new IllegalArgumentException("channel %s sends mail to nobody".formatted(name));
+    }
+  }
+
+  @Override
+  public Stream<SecretSource> secrets() {
+    return password.stream();
+  }
+
+  @Override
+  public void deliver(Message message, ChannelContext context) throws DeliveryFailure {
+    send(Mail.of(message), context);
+  }
+
+  /// Sends a mail, such as a report.
+  ///
+  /// @throws DeliveryFailure if the server did not take it
+  public void send(Mail mail, ChannelContext context) throws DeliveryFailure {
+    send(mail, context, new Properties());
+  }
+
+  /// @param properties further ones of the mail session, such as whom TLS trusts
+  void send(Mail mail, ChannelContext context, Properties properties) throws DeliveryFailure {
+    var secret = password.isEmpty() ? Secret.of("") : context.read(name, password.get());
+    try {
+      var letter = letter(session(properties), mail, context.clock().instant());
+      if (user.isPresent()) {
+        Transport.send(letter, user.get(), secret.reveal());
+      } else {
+        Transport.send(letter);
+      }
+    } catch (MessagingException e) {
+      var why =
+          secret.removeFrom(
+              "mail through %s:%d failed: %s".formatted(server, port, e.getMessage()));
+      throw e instanceof SendFailedException
+          ? DeliveryFailure.lasting(why + "; check the addresses")
+          : DeliveryFailure.passing(why);
+    }
+  }
+
+  private MimeMessage letter(Session session, Mail mail, Instant now)
+      throws MessagingException, DeliveryFailure {
+    var sender = address(from);
+    var letter = new Letter(session, mail.id(), sender.getAddress());
+    letter.setFrom(sender);
+    for (var receiver : to) {
+      letter.addRecipient(RecipientType.TO, address(receiver));
+    }
+    letter.setSubject(mail.subject(), StandardCharsets.UTF_8.name());
+    letter.setSentDate(Date.from(now));
+    letter.setHeader("Auto-Submitted", "auto-generated"); // RFC 3834: no holiday replies
+    var text = new MimeBodyPart();
+    text.setText(mail.text(), StandardCharsets.UTF_8.name());
+    var html = new MimeBodyPart();
+    html.setText(mail.html(), StandardCharsets.UTF_8.name(), "html");
+    letter.setContent(new MimeMultipart("alternative", text, html));
+    return letter;
+  }
+
+  private InternetAddress address(String text) throws DeliveryFailure {
+    try {
+      if (!Words.oneLine(text).equals(text)) {
+        throw new AddressException("it is not one line");
+      }
+      return new InternetAddress(text, true);
+    } catch (AddressException e) {
+      throw ChannelContext.unusable(
+          name, "'%s' is not a mail address: %s".formatted(text, e.getMessage()));
+    }
+  }
+
+  private Session session(Properties properties) {
+    var millis = Long.toString(timeout.toMillis());
+    var startsTls = Boolean.toString(security == Security.STARTTLS);
+    properties.setProperty("mail.transport.protocol", "smtp");
+    properties.setProperty("mail.smtp.host", server);
+    properties.setProperty("mail.smtp.port", Integer.toString(port));
+    properties.setProperty("mail.smtp.connectiontimeout", millis);
+    properties.setProperty("mail.smtp.timeout", millis);
+    properties.setProperty("mail.smtp.writetimeout", millis);
+    properties.setProperty("mail.smtp.starttls.enable", startsTls);
+    properties.setProperty("mail.smtp.starttls.required", startsTls);
+    properties.setProperty("mail.smtp.ssl.enable", Boolean.toString(security == Security.TLS));
+    properties.setProperty("mail.smtp.ssl.checkserveridentity", "true");
+    properties.setProperty("mail.smtp.auth", Boolean.toString(user.isPresent()));
+    return Session.getInstance(properties);
+  }
+
+  /// A letter whose identity is that of what it carries.
+  private static final class Letter extends MimeMessage {
+    private final String id;
+
+    Letter(Session session, String message, String sender) {
+      super(session);
+      this.id = "<%s@%s>".formatted(message.replaceAll("[^\\w.-]", "-"), domain(sender));
+    }
+
+    private static String domain(String sender) {
+      return sender.substring(sender.lastIndexOf('@') + 1);
+    }
+
+    @Override
+    protected void updateMessageID() throws MessagingException {
+      setHeader("Message-ID", id);
+    }
+  }
+}

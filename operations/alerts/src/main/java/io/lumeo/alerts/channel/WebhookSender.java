@@ -1,0 +1,115 @@
+package io.lumeo.alerts.channel;
+
+import io.lumeo.http.HttpClient;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/// Posts to configured URLs, and classifies failures as temporary or permanent.
+///
+/// A name is resolved once, and the connection goes to an address that the [AddressRule] allows,
+/// which defeats DNS rebinding. Redirects and proxies would bypass the check. Thread-safe.
+///
+/// @param deadline for one request, from the name lookup to the status
+/// @param tls null for the JVM's trust store
+public record WebhookSender(
+    AddressRule rule, Duration deadline, @Nullable SSLContext tls, HttpClient.Resolver resolver) {
+  /// A sender that resolves and trusts as this machine does.
+  public static WebhookSender within(Duration deadline, AddressRule rule) {
+    return new WebhookSender(rule, deadline, null, InetAddress::getAllByName);
+  }
+
+  /// Posts `body`. Exceptions name only host and port, since the rest of the URL is often a secret.
+  ///
+  /// @throws DeliveryFailure unless the answer is a 2xx
+  void post(URI address, Map<String, String> headers, byte[] body) throws DeliveryFailure {
+    if (address.getHost() == null
+        || address.getPort() > 0xffff
+        || !String.valueOf(address.getScheme()).matches("(?i)https?")
+        || address.getRawUserInfo() != null) {
+      throw DeliveryFailure.lasting(
+          "an address must be http://HOST/… or https://HOST/…, without a user in it");
+    }
+    var client = new HttpClient(deadline, 0, tls, this::allowed);
+    try {
+      judge(address.getRawAuthority(), client.send("POST", address, headers, body).status());
+    } catch (IOException e) {
+      throw failure(address, e);
+    }
+  }
+
+  /// Signals life at `address`: see [Ping].
+  public void ping(URI address, Ping.Kind kind, String detail) throws DeliveryFailure {
+    var whole = address.getRawPath() == null ? "" : address.getRawPath();
+    var path = (whole.endsWith("/") ? whole.substring(0, whole.length() - 1) : whole) + kind.path();
+    var query = address.getRawQuery() == null ? "" : "?" + address.getRawQuery();
+    post(
+        address.resolve(path.isEmpty() ? "/" + query : path + query),
+        Map.of("Content-Type", "text/plain; charset=utf-8"),
+        detail.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private InetAddress[] allowed(String host) throws UnknownHostException {
+    var found = resolver.addresses(host);
+    var allowed = Arrays.stream(found).filter(rule::allows).toArray(InetAddress[]::new);
+    if (allowed.length == 0) {
+      throw found.length == 0
+          ? new UnknownHostException(host)
+          : new ForbiddenAddressException(found[0]);
+    }
+    return allowed;
+  }
+
+  private static void judge(String place, int status) throws DeliveryFailure {
+    if (status >= 200 && status < 300) {
+      return;
+    }
+    if (status >= 300 && status < 400) {
+      throw DeliveryFailure.lasting(
+          "%s answered %d: redirects are not followed, so configure the address it leads to"
+              .formatted(place, status));
+    }
+    var answer = "%s answered %d".formatted(place, status);
+    var passes = status == 408 || status == 425 || status == 429 || status >= 500;
+    throw passes
+        ? DeliveryFailure.passing(answer)
+        : DeliveryFailure.lasting(answer + "; check the address, the template and the key");
+  }
+
+  private DeliveryFailure failure(URI address, IOException cause) {
+    var place = address.getRawAuthority();
+    return switch (cause) {
+      case ForbiddenAddressException _ ->
+          DeliveryFailure.lasting(
+              "%s is the private or local address %s; allow private addresses for this channel if that is meant"
+                  .formatted(place, cause.getMessage()));
+      case UnknownHostException _ ->
+          DeliveryFailure.passing(
+              "%s is not a name that can be found".formatted(address.getHost()));
+      case SocketTimeoutException _ ->
+          DeliveryFailure.passing(
+              "%s did not answer within %d ms".formatted(place, deadline.toMillis()));
+      case SSLException _ ->
+          DeliveryFailure.passing("TLS with %s failed: %s".formatted(place, cause.getMessage()));
+      default ->
+          DeliveryFailure.passing("sending to %s failed: %s".formatted(place, cause.getMessage()));
+    };
+  }
+
+  private static final class ForbiddenAddressException extends UnknownHostException {
+    private static final long serialVersionUID = 1;
+
+    ForbiddenAddressException(InetAddress address) {
+      super(address.getHostAddress());
+    }
+  }
+}

@@ -1,0 +1,214 @@
+package io.lumeo.alerts.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.alerts.AlertSettings;
+import io.lumeo.alerts.AlertState;
+import io.lumeo.alerts.Evaluator;
+import io.lumeo.alerts.Inventories;
+import io.lumeo.alerts.Seen;
+import io.lumeo.common.json.Records;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.naming.OwnTags;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ObservationsTest {
+  private static final Instant NOW = Inventories.TAKEN.plusSeconds(30);
+  private static final Map<String, String> POOL =
+      Map.of("host", "db1", "vg", "vg0", "pool", "pool0");
+
+  @Test
+  void everythingSeenIsAMetricThatExistsWithItsLabels() {
+    var families = Stream.of(Metric.values()).collect(Collectors.toMap(Metric::id, f -> f));
+    for (var seen : Observations.of(Inventories.db1(), List.of(), NOW)) {
+      assertThat(families).containsKey(seen.metric());
+      assertThat(families.get(seen.metric()).labels())
+          .as(seen.metric())
+          .containsExactlyInAnyOrderElementsOf(seen.labels().keySet());
+    }
+  }
+
+  @Test
+  void poolsAndVolumesAreSeenWithTheirNames() {
+    assertThat(Observations.of(Inventories.db1(), List.of(), NOW))
+        .contains(
+            Observation.of("lumeo_host_up", Map.of("host", "db1"), 1),
+            Observation.of("lumeo_inventory_age_seconds", Map.of("host", "db1"), 30),
+            Observation.of("lumeo_thin_pool_data_used_bytes", POOL, 40.0 * Inventories.GIB)
+                .about("pool-uuid"),
+            Observation.of(
+                    "lumeo_vg_free_bytes",
+                    Map.of("host", "db1", "vg", "vg0"),
+                    10.0 * Inventories.GIB)
+                .about("vg-uuid"),
+            Observation.of(
+                    "lumeo_snapshot_cow_used_ratio",
+                    Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", "root-snap"),
+                    0.5)
+                .about("root-snap-uuid"),
+            Observation.of(
+                    "lumeo_lv_mapped_bytes",
+                    Map.of("host", "db1", "vg", "vg0", "pool", "pool0", "lv", "data"),
+                    30.0 * Inventories.GIB)
+                .about("data-uuid"),
+            Observation.of(
+                    "lumeo_filesystem_avail_bytes",
+                    Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", "root", "mountpoint", "/"),
+                    1.0 * Inventories.GIB)
+                .about("root-uuid"),
+            Observation.of(
+                    "lumeo_thin_pool_data_size_bytes",
+                    Map.of("host", "db1", "vg", "", "pool", "images"),
+                    10.0 * Inventories.GIB)
+                .about("lumeo-uuid"))
+        .extracting(Observation::metric)
+        .contains("lumeo_vg_extension_step_bytes");
+  }
+
+  @Test
+  void aPoolThatRepeatsAnotherIsNotWarnedOfAgain() {
+    var host = Inventories.db1();
+    var whole = host.pool("lumeo-uuid").orElseThrow();
+    var traits = Records.with(whole.traits(), "sharing", PoolTraits.Sharing.ALL_SPACE);
+    var part = Records.with(whole, Map.of("uuid", "part", "name", "tenant", "traits", traits));
+
+    assertThat(Observations.of(Records.with(host, "pools", List.of(whole, part)), List.of(), NOW))
+        .extracting(Observation::subject)
+        .contains("lumeo-uuid")
+        .doesNotContain("part");
+  }
+
+  /// Retention throws a lost snapshot away: people heard of it under its own name.
+  @Test
+  void ofASnapshotInTheTrashNobodyIsToldThatItIsLost() {
+    var inventory = Inventories.db1();
+    var trashed =
+        new Inventory(
+            inventory.system(),
+            inventory.takenAt(),
+            inventory.pools(),
+            inventory.volumes().stream().map(ObservationsTest::inTrash).toList(),
+            inventory.devices(),
+            inventory.warnings());
+    assertThat(Observations.of(trashed, List.of(), NOW))
+        .extracting(Observation::metric)
+        .contains("lumeo_lv_info")
+        .doesNotContain("lumeo_snapshot_invalid", "lumeo_snapshot_cow_used_ratio");
+  }
+
+  private static Volume inTrash(Volume volume) {
+    var tags = new TreeSet<>(volume.tags());
+    tags.add(OwnTags.trash(volume.name()));
+    return volume.withTags(tags);
+  }
+
+  @Test
+  void virtualSizesAreCountedWithAndWithoutSnapshots() {
+    assertThat(values("lumeo_thin_pool_virtual_bytes", "all")).containsExactly(120.0, 0.0);
+    assertThat(values("lumeo_thin_pool_virtual_bytes", "no_snapshots")).containsExactly(60.0, 0.0);
+  }
+
+  private static List<Double> values(String metric, String scope) {
+    return Observations.of(Inventories.db1(), List.of(), NOW).stream()
+        .filter(seen -> seen.metric().equals(metric) && seen.has(Map.of("scope", scope)))
+        .map(seen -> seen.value() / Inventories.GIB)
+        .toList();
+  }
+
+  @Test
+  void whatWasSeenSinceTheInventoryWins() {
+    var fresher =
+        List.of(
+            new UsageSample(
+                "pool-uuid",
+                new Usage(50 * Inventories.GIB, 49 * Inventories.GIB),
+                null,
+                new Health(Health.State.READ_ONLY, "metadata is full")),
+            new UsageSample(
+                "root-snap-uuid",
+                new Usage(2 * Inventories.GIB, 2 * Inventories.GIB),
+                null,
+                new Health(Health.State.INVALID, "overflowed")));
+    var seen = new Seen();
+    seen.last =
+        Evaluator.evaluate(
+            AlertState.empty(),
+            Observations.of(Inventories.db1(), fresher, NOW),
+            AlertSettings.defaults(),
+            NOW);
+    assertThat(seen.last.standing())
+        .extracting(notice -> notice.alert().rule())
+        .containsExactlyInAnyOrder(
+            "PoolDataFull", "PoolReadOnly", "SnapshotInvalid", "FileSystemFull");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "OK, false, rw",
+    "UNKNOWN, false, rw",
+    "DEGRADED, false, needs_check",
+    "DEGRADED, true, rw",
+    "OUT_OF_SPACE, false, out_of_data",
+    "READ_ONLY, false, ro",
+    "INVALID, false, failed",
+    "FAILED, false, failed"
+  })
+  void aPoolIsInOneState(Health.State health, boolean missing, String state) {
+    var inventory =
+        Inventories.of(
+            new Health(health, "x"), new Pool.SelfExtension(80, 20, false, null), missing);
+    var seen = Observations.of(inventory, List.of(), NOW);
+    var ones =
+        seen.stream()
+            .filter(one -> one.metric().equals("lumeo_thin_pool_state") && one.has(POOL))
+            .filter(one -> one.value() == 1)
+            .map(one -> one.labels().get("state"));
+    assertThat(ones).containsExactly(state);
+    assertThat(seen)
+        .contains(
+            Observation.of("lumeo_thin_pool_autoextend_misconfigured", POOL, 1).about("pool-uuid"),
+            Observation.of(
+                    "lumeo_vg_missing_pvs", Map.of("host", "db1", "vg", "vg0"), missing ? 1 : 0)
+                .about("vg-uuid"));
+  }
+
+  @Test
+  void snapshotsWithTheSameStoredNameHaveDistinctSeries() {
+    var host = Inventories.db1();
+    var volumes = new ArrayList<>(host.volumes());
+    volumes.add(
+        Records.with(
+            host.volume("vg0/root-snap").orElseThrow(),
+            Map.of("uuid", "other", "origin", "data-uuid")));
+
+    assertThat(
+            Observations.of(Records.with(host, "volumes", volumes), List.of(), Inventories.TAKEN))
+        .filteredOn(one -> one.metric().equals(Metric.LV_SIZE_BYTES.id()))
+        .map(one -> one.labels().get("lv"))
+        .doesNotHaveDuplicates()
+        .contains("root@root-snap", "data@root-snap");
+  }
+
+  @Test
+  void aHostThatDoesNotAnswerIsSeenByItsAge() {
+    assertThat(Observations.unreachable("db1", null, NOW))
+        .containsExactly(Observation.of("lumeo_host_up", Map.of("host", "db1"), 0));
+    assertThat(Observations.unreachable("db1", NOW.minusSeconds(100), NOW))
+        .contains(Observation.of("lumeo_inventory_age_seconds", Map.of("host", "db1"), 100));
+  }
+}

@@ -1,0 +1,99 @@
+package io.lumeo.configuration.settings;
+
+/// A glob pattern: `*` matches any characters, `?` one, and the rest is literal.
+public record Glob(String text) {
+  /// Everything.
+  public static final Glob ANY = new Glob("*");
+
+  public boolean matches(String name) {
+    var at = 0;
+    var read = 0;
+    var star = -1;
+    var retry = 0;
+    while (read < name.length()) {
+      if (at < text.length() && text.charAt(at) == '*') {
+        star = at++;
+        retry = read;
+      } else if (at < text.length() && isOne(text.charAt(at), name.charAt(read))) {
+        at++;
+        read++;
+      } else if (star >= 0) { // the last star takes one character more
+        at = star + 1;
+        read = ++retry;
+      } else {
+        return false;
+      }
+    }
+    while (at < text.length() && text.charAt(at) == '*') {
+      at++;
+    }
+    return at == text.length();
+  }
+
+  /// Matches a path such as `vg0/thin`, or the bare name of a Lumeo pool. A pattern without a slash
+  /// matches the last part only.
+  public boolean matchesPath(String path) {
+    return matches(hasSlash() ? path : ownName(path));
+  }
+
+  boolean hasSlash() {
+    return text.indexOf('/') >= 0;
+  }
+
+  private static String ownName(String path) {
+    return path.substring(path.lastIndexOf('/') + 1);
+  }
+
+  private static boolean isOne(char pattern, char c) {
+    return pattern == '?' || pattern == c;
+  }
+
+  /// Whether both are meant to [match][#matchesPath] something. `images` and `vg0/*` are not,
+  /// though there could be a `vg0/images`: one is a pool of Lumeo's, the other are LVM's.
+  boolean overlapsPath(Glob other) {
+    if (hasSlash() == other.hasSlash()) {
+      return overlaps(other);
+    }
+    return hasSlash() ? other.matchesPath(text) : matchesPath(other.text);
+  }
+
+  /// Whether there is a name that both match.
+  boolean overlaps(Glob other) {
+    // reachable[j]: some name matches what we have seen of ours and the first j of theirs.
+    var theirs = other.text;
+    var reachable = new boolean[theirs.length() + 1];
+    reachable[0] = true;
+    passStars(reachable, theirs);
+    for (int i = 0; i < text.length(); i++) {
+      var c = text.charAt(i);
+      var next = new boolean[theirs.length() + 1];
+      for (int j = 0; j <= theirs.length(); j++) {
+        if (!reachable[j]) {
+          continue;
+        }
+        if (c == '*') {
+          java.util.Arrays.fill(next, j, next.length, true);
+        } else if (j < theirs.length() && theirs.charAt(j) == '*') {
+          next[j] = true;
+        } else if (j < theirs.length()
+            && (c == '?' || theirs.charAt(j) == '?' || c == theirs.charAt(j))) {
+          next[j + 1] = true;
+        }
+      }
+      passStars(next, theirs);
+      reachable = next;
+    }
+    return reachable[theirs.length()];
+  }
+
+  private static void passStars(boolean[] reachable, String theirs) {
+    for (int j = 0; j < theirs.length(); j++) {
+      reachable[j + 1] |= reachable[j] && theirs.charAt(j) == '*';
+    }
+  }
+
+  @Override
+  public String toString() {
+    return text;
+  }
+}

@@ -1,0 +1,49 @@
+package io.lumeo.configuration.settings;
+
+import io.lumeo.common.json.Records;
+import io.lumeo.configuration.syntax.Values;
+import io.lumeo.policies.GrowthRule;
+import java.util.List;
+
+/// The objects that a growth rule targets, for conflict checks. Rules may overlap (the first wins),
+/// but not with different modes.
+///
+/// @param key `pool`, `volume` or `store`
+public record GrowthClaim(Values rule, String key, Glob host, Glob object, GrowthRule.Mode mode) {
+  /// Compares the targets of a rule with those of the rules before it.
+  static void check(Values rule) {
+    var host = rule.find("host", Glob.class).orElse(Glob.ANY);
+    var mode = rule.find("mode", GrowthRule.Mode.class).orElse(GrowthRule.Mode.MANAGED);
+    for (var key : List.of("pool", "volume", "store")) {
+      rule.find(key, Glob.class)
+          .ifPresent(object -> new GrowthClaim(rule, key, host, object, mode).register());
+    }
+  }
+
+  private void register() {
+    var claims = rule.reading().growth;
+    int before = claims.size();
+    rule.reading().defer(() -> claims.subList(0, before).forEach(this::compare));
+    claims.add(this);
+  }
+
+  private void compare(GrowthClaim earlier) {
+    if (!key.equals(earlier.key)
+        || !host.overlaps(earlier.host)
+        || !object.overlapsPath(earlier.object)) {
+      return;
+    }
+    var there = earlier.rule.place(key);
+    if (mode != earlier.mode) {
+      rule.mistake(
+          key,
+          "%s %s is grown in mode %s here and in mode %s at %s; only one can extend it"
+              .formatted(key, object, Records.word(mode), Records.word(earlier.mode), there));
+    } else if (host.equals(earlier.host) && object.equals(earlier.object)) {
+      rule.mistake(
+          key,
+          "%s %s has a rule already, at %s, which would always hold instead"
+              .formatted(key, object, there));
+    }
+  }
+}

@@ -1,0 +1,273 @@
+package io.lumeo.configuration.settings;
+
+import io.lumeo.configuration.syntax.Choice;
+import io.lumeo.configuration.syntax.Reading;
+import io.lumeo.configuration.syntax.Scalars;
+import io.lumeo.configuration.syntax.Section;
+import io.lumeo.configuration.syntax.Shape;
+import io.lumeo.storage.StorageDriver;
+import io.lumeo.storage.health.CommandTarget;
+import io.lumeo.storage.health.HostShell;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.TreeMap;
+
+/// The settings of a managed storage system.
+public record HostSettings(String name, Location location) {
+  public static final Shape<HostSettings> SHAPE = kinds();
+
+  /// The systems of provided kinds that [this host is set up for][StorageDriver#isOnThisHost].
+  public static List<HostSettings> onThisHost() {
+    return ServiceLoader.load(StorageDriver.class).stream()
+        .map(ServiceLoader.Provider::get)
+        .filter(StorageDriver::isOnThisHost)
+        .map(driver -> new HostSettings(driver.kind(), new Provided(driver, Map.of())))
+        .toList();
+  }
+
+  /// Whether it is that one of [#onThisHost], under whatever name.
+  public boolean standsFor(HostSettings found) {
+    return location instanceof Provided(var driver, var options)
+        && driver.kind().equals(found.location.kind())
+        && driver.isThatOfThisHost(options);
+  }
+
+  /// How commands reach it: by its folder if it has one, else by these options.
+  public CommandTarget commandTarget(List<String> options) {
+    return new CommandTarget(
+        location.directory().map(folder -> List.of("--dir", folder.toString())).orElse(options),
+        location.shell());
+  }
+
+  /// The same by its name.
+  ///
+  /// @param configurationOptions by which a command finds the configuration that has it
+  public CommandTarget namedTarget(List<String> configurationOptions) {
+    var options = new ArrayList<>(List.of("--host", name));
+    options.addAll(configurationOptions);
+    return commandTarget(options);
+  }
+
+  /// What it is and how it is reached.
+  ///
+  /// Only the code that opens a system may tell the subtypes apart.
+  public sealed interface Location {
+    /// The value of `kind:` in the configuration, for display.
+    String kind();
+
+    /// Where it is, for display.
+    String where();
+
+    /// Equal for two locations of the same storage.
+    default Object identity() {
+      return where();
+    }
+
+    /// Whether it is what commands mean when no system is named.
+    default boolean isDefault() {
+      return false;
+    }
+
+    /// The folder by which commands can name it, if it has one.
+    default Optional<Path> directory() {
+      return Optional.empty();
+    }
+
+    /// The folder on this machine through which its volumes are mounted, if it has one.
+    default Optional<Path> mountFolder() {
+      return directory();
+    }
+
+    /// How a person runs a program on the machine that has it.
+    default HostShell shell() {
+      return HostShell.LOCAL;
+    }
+  }
+
+  /// The volume groups of this machine.
+  ///
+  /// @param deadline how long one command may take
+  /// @param sudo whether commands get root's rights through `sudo -n`
+  public record LocalLvm(Duration deadline, boolean sudo) implements Location {
+    /// As whoever runs Lumeo.
+    public LocalLvm(Duration deadline) {
+      this(deadline, false);
+    }
+
+    @Override
+    public String kind() {
+      return "lvm";
+    }
+
+    @Override
+    public String where() {
+      return "this machine";
+    }
+
+    @Override
+    public boolean isDefault() {
+      return true;
+    }
+  }
+
+  /// The volume groups of a machine that `ssh` reaches.
+  ///
+  /// @param destination as one gives it to ssh; never begins with `-`
+  /// @param deadline how long one command may take
+  /// @param sudo whether commands get root's rights there through `sudo -n`
+  public record RemoteLvm(String destination, Duration deadline, boolean sudo) implements Location {
+    /// As whom `ssh` logs in.
+    public RemoteLvm(String destination, Duration deadline) {
+      this(destination, deadline, false);
+    }
+
+    @Override
+    public String kind() {
+      return "lvm";
+    }
+
+    @Override
+    public String where() {
+      return destination;
+    }
+
+    @Override
+    public HostShell shell() {
+      return new HostShell(destination, sudo);
+    }
+  }
+
+  /// A pool of Lumeo's own.
+  ///
+  /// @param folder where its files are
+  public record LumeoPool(Path folder) implements Location {
+    @Override
+    public String kind() {
+      return "pool";
+    }
+
+    @Override
+    public String where() {
+      return folder.toString();
+    }
+
+    @Override
+    public Optional<Path> directory() {
+      return Optional.of(folder);
+    }
+  }
+
+  /// A system whose driver is a service provider.
+  ///
+  /// @param options the values of the driver's keys
+  public record Provided(StorageDriver driver, Map<String, String> options) implements Location {
+    @Override
+    public String kind() {
+      return driver.kind();
+    }
+
+    @Override
+    public Object identity() {
+      return List.of(kind(), options);
+    }
+
+    @Override
+    public Optional<Path> mountFolder() {
+      return driver.mountFolder(options);
+    }
+
+    /// Not its options: only the driver knows which are confidential.
+    @Override
+    public String where() {
+      return driver.kind();
+    }
+  }
+
+  /// As they are written, but for a deadline.
+  Map<String, Object> keys() {
+    var keys = new LinkedHashMap<String, Object>();
+    keys.put("name", name);
+    keys.put("kind", location.kind());
+    keys.putAll(
+        new TreeMap<>(
+            switch (location) {
+              case LocalLvm local -> Map.of("sudo", local.sudo());
+              case RemoteLvm remote -> Map.of("ssh", remote.destination(), "sudo", remote.sudo());
+              case LumeoPool pool -> Map.of("folder", pool.folder().toString());
+              case Provided provided -> provided.options();
+            }));
+    return keys;
+  }
+
+  private static Choice<HostSettings> kinds() {
+    var sections = new LinkedHashMap<String, Section<? extends HostSettings>>();
+    sections.put(
+        "lvm",
+        section("lvm", "The volume groups of a machine")
+            .optional(
+                "ssh",
+                Scalars.SSH_DESTINATION,
+                "the host as one gives it to ssh; without it, this machine")
+            .defaulting(
+                "deadline", Scalars.duration("1s", "1d"), "2m", "how long one command may take")
+            .defaulting(
+                "sudo",
+                Scalars.TRUTH,
+                "false",
+                "whether its commands are run through 'sudo -n', whose rule must allow env")
+            .computed("destination", values -> values.get("ssh", String.class))
+            .computed(
+                "location",
+                values ->
+                    values.has("ssh")
+                        ? values.bind(RemoteLvm.class)
+                        : values.bind(LocalLvm.class)));
+    sections.put(
+        "pool",
+        section("pool", "A pool of Lumeo's own")
+            .required("folder", Scalars.PATH, "the folder of the pool's files")
+            .computed("location", values -> values.bind(LumeoPool.class)));
+    var drivers = new ArrayList<StorageDriver>();
+    ServiceLoader.load(StorageDriver.class).forEach(drivers::add);
+    drivers.sort(Comparator.comparing(StorageDriver::kind)); // whatever the class path's order
+    for (var driver : drivers) {
+      if (sections.putIfAbsent(driver.kind(), section(driver)) != null) {
+        throw new IllegalStateException(
+            "two drivers are of kind '%s'; remove one".formatted(driver.kind()));
+      }
+    }
+    return new Choice<>(sections);
+  }
+
+  private static Section<HostSettings> section(String kind, String about) {
+    return Section.of(HostSettings.class, kind + "Host", about)
+        .required(
+            "name",
+            Scalars.naming(Reading.Names.HOST, Scalars.NAME),
+            "what the other sections call it")
+        .required("kind", Scalars.kind(kind), "what it is");
+  }
+
+  private static Section<HostSettings> section(StorageDriver driver) {
+    var section = section(driver.kind(), "A system of kind " + driver.kind());
+    var options = new TreeMap<>(driver.options());
+    options.forEach((key, about) -> section.optional(key, Scalars.PROSE, about));
+    return section.computed(
+        "location",
+        values -> {
+          var given = new HashMap<String, String>();
+          options.keySet().stream()
+              .filter(values::has)
+              .forEach(key -> given.put(key, values.get(key, String.class)));
+          return new Provided(driver, Map.copyOf(given));
+        });
+  }
+}

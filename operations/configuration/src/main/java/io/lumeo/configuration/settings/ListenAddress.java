@@ -1,0 +1,33 @@
+package io.lumeo.configuration.settings;
+
+import io.lumeo.configuration.syntax.WrongValue;
+
+/// A server's listen address.
+///
+/// @param host a name or an address, that of IPv6 without its brackets
+/// @param port 0 takes a free one
+public record ListenAddress(String host, int port) {
+
+  /// Reads `127.0.0.1:9000` or `[::1]:9000`.
+  static ListenAddress parse(String text) throws WrongValue {
+    var colon = text.lastIndexOf(':');
+    var port = Integer.parseInt(text.substring(colon + 1));
+    if (port > 65_535) {
+      throw new WrongValue("has no port: the last one is 65535", colon + 1);
+    }
+    var host = text.substring(0, colon);
+    return new ListenAddress(
+        host.startsWith("[") ? host.substring(1, host.length() - 1) : host, port);
+  }
+
+  /// Whether only this machine can reach it. What a name stands for is not asked here.
+  public boolean isLoopback() {
+    return host.equals("localhost") || host.equals("::1") || host.matches("127(\\.[0-9]{1,3}){3}");
+  }
+
+  /// As one writes it.
+  @Override
+  public String toString() {
+    return (host.contains(":") ? "[" + host + "]:" : host + ":") + port;
+  }
+}

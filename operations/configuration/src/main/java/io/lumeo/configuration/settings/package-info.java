@@ -1,0 +1,2 @@
+/// The sections of the configuration.
+package io.lumeo.configuration.settings;

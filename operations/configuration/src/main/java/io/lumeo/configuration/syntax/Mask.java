@@ -1,0 +1,61 @@
+package io.lumeo.configuration.syntax;
+
+import io.lumeo.common.text.UrlCredentials;
+import io.lumeo.configuration.Configuration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/// Masks secrets in a configuration's text with `***`, keeping its lines.
+///
+/// Two passes: first the values of confidential keys; then, line by line, anything that looks like
+/// a named secret, also in comments and arguments.
+public final class Mask {
+  private static final String MASKED = "***";
+
+  /// A secret-like name and its value. Names of files and variables are not secrets.
+  private static final Pattern NAMED =
+      Pattern.compile(
+          "(?i)((?:password|passwd|passphrase|secret|token|credentials?|api[-_]?key)[\"']?\\s*[:=]\\s*)"
+              + "(?!env:)(\"[^\"]*\"|'[^']*'|[^\\s,\\]}]+)");
+
+  private static final Pattern USER_IN_ADDRESS = Pattern.compile("(://)[^/@\\s]+@");
+
+  private Mask() {}
+
+  public static String text(SourceText source) {
+    var masked = UrlCredentials.masked(maskKnown(source));
+    masked = NAMED.matcher(masked).replaceAll("$1" + MASKED);
+    return USER_IN_ADDRESS.matcher(masked).replaceAll("$1" + MASKED + "@");
+  }
+
+  /// Whether a text names a secret and gives it away.
+  public static boolean holdsSecret(String text) {
+    return NAMED.matcher(text).find();
+  }
+
+  private static String maskKnown(SourceText source) {
+    var found = new ArrayList<Yaml.Scalar>();
+    // Mistakes are ignored: the second pass handles what cannot be parsed.
+    YamlText.parse(source, new ArrayList<>())
+        .ifPresent(root -> Configuration.SECTION.findConfidential(root, found::add));
+    return replace(source.text(), found);
+  }
+
+  /// Replaces from the end, so that the remaining offsets stay valid.
+  private static String replace(String text, List<Yaml.Scalar> found) {
+    var masked = new StringBuilder(text);
+    found.stream()
+        .distinct() // an alias shows the same place twice
+        .filter(scalar -> !scalar.text().startsWith("env:"))
+        .sorted(Comparator.comparingInt(Yaml.Scalar::start).reversed())
+        .forEach(scalar -> {
+          var start = text.offsetByCodePoints(0, scalar.start());
+          var end = text.offsetByCodePoints(start, scalar.end() - scalar.start());
+          var lines = text.substring(start, end).chars().filter(c -> c == '\n').count();
+          masked.replace(start, end, MASKED + "\n".repeat((int) lines));
+        });
+    return masked.toString();
+  }
+}

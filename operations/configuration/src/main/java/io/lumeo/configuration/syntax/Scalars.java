@@ -1,0 +1,350 @@
+package io.lumeo.configuration.syntax;
+
+import io.lumeo.alerts.channel.Secret;
+import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.common.json.Records;
+import io.lumeo.common.text.Units;
+import io.lumeo.configuration.settings.Glob;
+import io.lumeo.policies.Amount;
+import io.lumeo.policies.CronSchedule;
+import io.lumeo.policies.CronSyntaxException;
+import java.math.BigDecimal;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/// The scalar types of the configuration.
+public final class Scalars {
+  private static final String ENVIRONMENT = "env:";
+  private static final Pattern SIZE_PARTS = Pattern.compile("([0-9]+(?:\\.[0-9]+)?) ?([A-Za-z]*)");
+  private static final Pattern ENVIRONMENT_NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_]*");
+
+  public static final Scalar<Boolean> TRUTH =
+      Scalar.of("true or false", Yaml.Type.TRUTH, Map.of(), Boolean::parseBoolean);
+
+  /// A name; also usable as a label, a tag or in a file name.
+  public static final Scalar<String> NAME =
+      Scalar.matching(
+          "a name (letters, digits and . _ - +, a letter or digit first)",
+          "^[A-Za-z0-9][A-Za-z0-9._+-]{0,62}$");
+
+  /// A permanent id, which snapshots carry in a tag.
+  public static final Scalar<String> ID =
+      Scalar.matching(
+          "an id (a-z, digits and . _ -, a letter or digit first)", "^[a-z0-9][a-z0-9._-]{0,62}$");
+
+  public static final Scalar<Glob> GLOB =
+      Scalar.matching(
+          "a name or a pattern with * and ?, without a slash",
+          "^[A-Za-z0-9._+*?-]{1,128}$",
+          Glob::new);
+
+  /// A pattern for what has a slash: `vg0/thin`.
+  public static final Scalar<Glob> PATH_GLOB =
+      Scalar.matching(
+          "a name such as vg0/data, or a pattern with * and ?",
+          "^[A-Za-z0-9._+*?-]{1,128}(/[A-Za-z0-9._+*?-]{1,128})?$",
+          Glob::new);
+
+  /// Free text.
+  public static final Scalar<String> PROSE =
+      Scalar.matching("a text on one line", "^[^\\r\\n\\t]{1,500}$");
+
+  public static final Scalar<Duration> DURATION =
+      Scalar.<Duration>matching(
+              "a duration such as 100ms, 30s, 5m, 1h30m, 7d or 2w",
+              "^([0-9]{1,9}(ms|s|m|h|d|w))+$",
+              Scalars::duration)
+          .withUnit();
+
+  public static final Scalar<Long> SIZE =
+      Scalar.<Long>text(
+              "a size such as 512MiB, 10GiB or 1.5TiB",
+              Map.of("pattern", "^[0-9]+(\\.[0-9]+)? ?(B|[KMGTPE](iB)?)$"),
+              Scalars::size)
+          .withUnit();
+
+  public static final Scalar<Amount> AMOUNT =
+      Scalar.<Amount>text(
+              "a size such as 10GiB or a share such as 20%",
+              Map.of("pattern", "^([0-9]{1,4}%|[0-9]+(\\.[0-9]+)? ?(B|[KMGTPE](iB)?))$"),
+              text ->
+                  text.endsWith("%")
+                      ? new Amount.Percent(percent(text, 1000))
+                      : new Amount.Bytes(size(text)))
+          .withUnit();
+
+  public static final Scalar<ZoneId> ZONE =
+      Scalar.text("a time zone such as Europe/Berlin or UTC", Map.of(), Scalars::zone);
+
+  public static final Scalar<String> SCHEDULE =
+      Scalar.text("a schedule such as '15 3 * * *' or '@daily'", Map.of(), Scalars::schedule);
+
+  public static final Scalar<Instant> MOMENT =
+      Scalar.matching(
+          "a moment such as 2026-12-24T18:00:00Z",
+          "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}(:[0-9]{2})?(Z|[+-][0-9]{2}:[0-9]{2})$",
+          Scalars::moment);
+
+  /// A file or folder of this machine.
+  public static final Scalar<Path> PATH =
+      Scalar.matching("an absolute path", "^/[^\\x00-\\x1f]*$", Scalars::path);
+
+  /// A host as ssh knows it. What begins with `-` would be an option to ssh.
+  public static final Scalar<String> SSH_DESTINATION =
+      Scalar.matching(
+          "a host as ssh knows it: backup@db1.example.com, or a Host of ssh_config",
+          "^([A-Za-z0-9_][A-Za-z0-9._-]*@)?[A-Za-z0-9\\[][A-Za-z0-9._:%\\]-]*$");
+
+  public static final Scalar<String> HOST_NAME =
+      Scalar.matching("a host name or address", "^[A-Za-z0-9\\[][A-Za-z0-9.:%\\]_-]{0,252}$");
+
+  /// An IP address, not a host name.
+  public static final Scalar<InetAddress> IP_ADDRESS =
+      Scalar.matching(
+          "an address such as 192.0.2.1 or 2001:db8::1", "^[0-9A-Fa-f.:]{2,45}$", Scalars::machine);
+
+  public static final Scalar<String> MAIL_ADDRESS =
+      Scalar.matching(
+          "a mail address such as ops@example.com",
+          "^[A-Za-z0-9.!#$%&'*+/=?^_`{|}~-]+@[A-Za-z0-9.-]+$");
+
+  /// An argument of a command.
+  public static final Scalar<String> ARGUMENT =
+      Scalar.matching("an argument (text, in quotes if need be)", "^[^\\x00]*$");
+
+  public static final Scalar<URI> ADDRESS =
+      Scalar.text(
+          "an address such as https://example.com/path",
+          Map.of("pattern", "^https?://"),
+          Scalars::address);
+
+  /// A URL that is itself a credential, or where to read it.
+  public static final Scalar<SecretSource> SECRET_ADDRESS =
+      Scalar.<SecretSource>text(
+              "an address such as https://example.com/path, or env:NAME",
+              Map.of("pattern", "^(https?://|env:[A-Za-z_][A-Za-z0-9_]*$)"),
+              text ->
+                  text.startsWith(ENVIRONMENT)
+                      ? inEnvironment(text)
+                      : new SecretSource.Written(Secret.of(address(text).toString())))
+          .asConfidential();
+
+  /// A secret, which is never written here itself.
+  public static final Scalar<SecretSource> SECRET =
+      Scalar.<SecretSource>text(
+              "env:NAME, a variable that holds it (or the key of the same name with 'File', for a"
+                  + " file that does)",
+              Map.of("pattern", "^env:[A-Za-z_][A-Za-z0-9_]*$"),
+              Scalars::inEnvironment)
+          .asConfidential();
+
+  public static final Scalar<SecretSource> SECRET_FILE = PATH.map(SecretSource.InFile::new);
+
+  /// A pattern that must match the name of some host.
+  public static final Scalar<Glob> HOSTS =
+      GLOB.meaning((glob, yaml, path, reading) ->
+          reading.refer(Reading.Names.HOST, glob.text(), glob::matches, yaml.place(), path));
+
+  private Scalars() {}
+
+  public static Scalar<Integer> whole(int minimum, int maximum) {
+    var schema = new LinkedHashMap<String, Object>();
+    schema.put("minimum", minimum);
+    schema.put("maximum", maximum);
+    var what = "a whole number from %d to %d".formatted(minimum, maximum);
+    return Scalar.of(what, Yaml.Type.WHOLE, schema, text -> whole(text, minimum, maximum));
+  }
+
+  private static int whole(String text, int minimum, int maximum) throws WrongValue {
+    try {
+      var number = Integer.parseInt(text);
+      if (number >= minimum && number <= maximum) {
+        return number;
+      }
+    } catch (NumberFormatException e) {
+      // Too long for an int: as much out of range as any other.
+    }
+    throw new WrongValue("is not from %d to %d".formatted(minimum, maximum));
+  }
+
+  public static Scalar<Integer> share(int minimum, int maximum) {
+    return Scalar.<Integer>text(
+            "a share such as 80%",
+            Map.of("pattern", "^[0-9]{1,4}%$"),
+            text -> {
+              var percent = percent(text, maximum);
+              if (percent < minimum) {
+                throw new WrongValue("is not from %d%% to %d%%".formatted(minimum, maximum));
+              }
+              return percent;
+            })
+        .withUnit();
+  }
+
+  private static int percent(String text, int maximum) throws WrongValue {
+    if (!text.matches("[0-9]{1,4}%")) {
+      throw new WrongValue("is not a share such as 80% (whole percents)");
+    }
+    var percent = Integer.parseInt(text.substring(0, text.length() - 1));
+    if (percent > maximum) {
+      throw new WrongValue("is more than %d%%".formatted(maximum));
+    }
+    return percent;
+  }
+
+  /// The `kind` of one section of a [Choice], which has matched it already.
+  public static Scalar<String> kind(String value) {
+    return Scalar.text("'" + value + "'", Map.of("const", value), text -> text);
+  }
+
+  /// One of the constants of an enum, in lower case with `-`.
+  public static <E extends Enum<E>> Scalar<E> oneOf(Class<E> type) {
+    var constants = List.of(type.getEnumConstants());
+    var words = constants.stream().map(Records::word).toList();
+    var what = "one of " + String.join(", ", words);
+    return Scalar.text(
+        what,
+        Map.of("enum", words),
+        text -> {
+          if (!words.contains(text)) {
+            throw new WrongValue("is not " + what + Words.meant(text, words).orElse(""));
+          }
+          return constants.get(words.indexOf(text));
+        });
+  }
+
+  /// A duration within bounds, which are given as they are written: `1s`.
+  public static Scalar<Duration> duration(String minimum, String maximum) {
+    var least = Units.duration(minimum);
+    var most = Units.duration(maximum);
+    return DURATION.where(
+        value -> value.compareTo(least) >= 0 && value.compareTo(most) <= 0,
+        "is not from %s to %s".formatted(minimum, maximum));
+  }
+
+  /// Declares a name that others refer to.
+  public static Scalar<String> naming(Reading.Names names, Scalar<String> form) {
+    return form.meaning(
+        (name, yaml, path, reading) -> reading.declare(names, name, yaml.place(), path));
+  }
+
+  /// Refers to a name.
+  public static Scalar<String> reference(Reading.Names names) {
+    return NAME.meaning((name, yaml, path, reading) ->
+        reading.refer(names, name, name::equals, yaml.place(), path));
+  }
+
+  public static Duration duration(String text) throws WrongValue {
+    var total = Units.duration(text);
+    if (total.compareTo(Duration.ofDays(36_525)) > 0) {
+      throw new WrongValue("is longer than a century");
+    }
+    return total;
+  }
+
+  public static long size(String text) throws WrongValue {
+    var parts = SIZE_PARTS.matcher(text);
+    if (!parts.matches()) {
+      throw new WrongValue("is not a size such as 512MiB, 10GiB or 1.5TiB");
+    }
+    var unit = parts.group(2);
+    if (unit.isEmpty()) {
+      throw new WrongValue("has no unit; write B, KiB, MiB, GiB, TiB, PiB or EiB after it");
+    }
+    try {
+      var bytes = Units.bytes(new BigDecimal(parts.group(1)), unit);
+      if (bytes.isEmpty()) {
+        throw new WrongValue(
+            "has the unknown unit '%s'; use B, KiB, MiB, GiB, TiB, PiB or EiB"
+                .formatted(Words.shown(unit)));
+      }
+      return bytes.getAsLong();
+    } catch (IllegalArgumentException e) {
+      throw new WrongValue(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /// Keeps the text, since `H` cannot be resolved before the owner is known.
+  private static String schedule(String text) throws WrongValue {
+    try {
+      return CronSchedule.parse(text).toString();
+    } catch (CronSyntaxException e) {
+      // The problem quotes a part of the text, and that of an address may be its password.
+      var problem = Words.mayHoldSecret(text) ? "it looks like an address" : e.problem();
+      throw new WrongValue("is no schedule: " + problem, e.column() - 1);
+    }
+  }
+
+  private static InetAddress machine(String text) throws WrongValue {
+    try {
+      return InetAddress.ofLiteral(text);
+    } catch (IllegalArgumentException e) {
+      throw new WrongValue("is not an address such as 192.0.2.1 or 2001:db8::1");
+    }
+  }
+
+  private static ZoneId zone(String text) throws WrongValue {
+    if (ZoneId.getAvailableZoneIds().contains(text)) {
+      return ZoneId.of(text);
+    }
+    var hint = Words.meant(text, ZoneId.getAvailableZoneIds());
+    throw new WrongValue(
+        "is not a time zone of the IANA list" + hint.orElse(", such as Europe/Berlin or UTC"));
+  }
+
+  private static Instant moment(String text) throws WrongValue {
+    try {
+      return OffsetDateTime.parse(text).toInstant();
+    } catch (DateTimeException e) {
+      throw new WrongValue("is not a moment that exists");
+    }
+  }
+
+  private static Path path(String text) throws WrongValue {
+    var path = Path.of(text);
+    if (!path.normalize().equals(path)) {
+      throw new WrongValue("has . or .. in it; write where it really is");
+    }
+    return path;
+  }
+
+  private static URI address(String text) throws WrongValue {
+    try {
+      var address = new URI(text);
+      var scheme = String.valueOf(address.getScheme());
+      if (!scheme.equals("https") && !scheme.equals("http")) {
+        throw new WrongValue("is not an address that begins with https:// or http://");
+      }
+      if (address.getHost() == null) {
+        throw new WrongValue("has no host");
+      }
+      if (address.getRawUserInfo() != null) {
+        throw new WrongValue("has a user or password in it; use the keys for them");
+      }
+      return address;
+    } catch (URISyntaxException e) {
+      throw new WrongValue("is not an address", Math.max(0, e.getIndex()));
+    }
+  }
+
+  private static SecretSource inEnvironment(String text) throws WrongValue {
+    var name = text.startsWith(ENVIRONMENT) ? text.substring(ENVIRONMENT.length()) : "";
+    if (!ENVIRONMENT_NAME.matcher(name).matches()) {
+      throw new WrongValue(
+          "should not be here: put it into a file that only its owner can read and name that with"
+              + " the key that ends in 'File', or write env:NAME for a variable");
+    }
+    return new SecretSource.InEnvironment(name);
+  }
+}

@@ -1,0 +1,132 @@
+package io.lumeo.configuration.syntax;
+
+import io.lumeo.alerts.channel.SecretSource;
+import io.lumeo.common.json.Records;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+
+/// The parsed values of one mapping of a [Section]. Its checks read them and report mistakes here.
+public final class Values {
+  private final Map<String, Section.Key> keys;
+  private final Map<String, Function<Values, ?>> computed;
+  private final Place place;
+  private final String path;
+  private final Reading reading;
+
+  /// By key, what the file has; empty if that is invalid.
+  private final Map<String, Optional<?>> written = new HashMap<>();
+
+  private final Map<String, Place> places = new HashMap<>();
+
+  Values(
+      Map<String, Section.Key> keys,
+      Map<String, Function<Values, ?>> computed,
+      Place place,
+      String path,
+      Reading reading) {
+    this.keys = keys;
+    this.computed = computed;
+    this.place = place;
+    this.path = path;
+    this.reading = reading;
+  }
+
+  void read(Yaml.Entry entry) {
+    var key = keys.get(entry.key());
+    if (key == null) {
+      // The value is not shown: an unknown key may be a misspelt password.
+      reading.mistake(
+          entry.place(),
+          path(Words.shown(entry.key())),
+          "there is no such key here" + Words.suggestion(entry.key(), keys.keySet()));
+    } else {
+      places.put(entry.key(), entry.place());
+      written.put(entry.key(), key.shape().read(entry.value(), path(entry.key()), reading));
+    }
+  }
+
+  /// Whether the file has this key, valid or not.
+  public boolean has(String key) {
+    return written.containsKey(key);
+  }
+
+  /// The value in the file, or else the default; empty if there is neither, or it is invalid.
+  public <V> Optional<V> find(String key, Class<V> type) {
+    var fallback = Objects.requireNonNull(keys.get(key), key).fallback();
+    return written.getOrDefault(key, fallback).map(type::cast);
+  }
+
+  /// The same for a key that is known to have a value.
+  public <V> V get(String key, Class<V> type) {
+    return find(key, type).orElseThrow(() -> new AssertionError("no value for " + path(key)));
+  }
+
+  public boolean is(String key, Object value) {
+    return find(key, Object.class).filter(value::equals).isPresent();
+  }
+
+  /// The items of a list; none if one is invalid.
+  public <V> List<V> list(String key, Class<V> type) {
+    return find(key, Object.class).stream()
+        .flatMap(list -> ((List<?>) list).stream())
+        .map(type::cast)
+        .toList();
+  }
+
+  /// The secret that `key` or `keyFile` names.
+  public Optional<SecretSource> secret(String key) {
+    return find(key, SecretSource.class).or(() -> find(key + "File", SecretSource.class));
+  }
+
+  /// Creates the record, as [Section] describes.
+  public <R extends Record> R bind(Class<R> type) {
+    return Records.create(
+        type,
+        component -> {
+          var function = computed.get(component.getName());
+          if (function != null) {
+            return function.apply(this);
+          }
+          var key = component.getName().replaceFirst("(Bytes|Percent)$", "");
+          return component.getType() == Optional.class
+              ? find(key, Object.class)
+              : get(key, Object.class);
+        });
+  }
+
+  /// Reports a mistake of the whole mapping.
+  public void mistake(String message) {
+    reading.mistake(place, path, message);
+  }
+
+  /// Reports a mistake at a key, or at the mapping if the key is left out.
+  public void mistake(String key, String message) {
+    reading.mistake(place(key), path(key), message);
+  }
+
+  /// Reports each of these keys that the file has.
+  public void forbid(List<String> forbidden, String message) {
+    forbidden.stream().filter(this::has).forEach(key -> mistake(key, message));
+  }
+
+  /// Declares a name that no key holds, at this mapping.
+  public void declare(Reading.Names names, String name) {
+    reading.declare(names, name, place, path);
+  }
+
+  public Place place(String key) {
+    return places.getOrDefault(key, place);
+  }
+
+  public String path(String key) {
+    return path.isEmpty() ? key : path + "." + key;
+  }
+
+  public Reading reading() {
+    return reading;
+  }
+}

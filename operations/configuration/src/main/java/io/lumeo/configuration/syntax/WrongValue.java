@@ -1,0 +1,22 @@
+package io.lumeo.configuration.syntax;
+
+/// Thrown for an invalid scalar; the message is printed after the text itself.
+public final class WrongValue extends Exception {
+  private static final long serialVersionUID = 1;
+
+  /// Where in the text it goes wrong, in characters from 0.
+  final int offset;
+
+  public WrongValue(String message) {
+    this(message, 0);
+  }
+
+  public WrongValue(String message, int offset) {
+    super(message);
+    this.offset = offset;
+  }
+
+  public String message() {
+    return String.valueOf(getMessage());
+  }
+}

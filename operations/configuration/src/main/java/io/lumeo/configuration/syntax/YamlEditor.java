@@ -1,0 +1,245 @@
+package io.lumeo.configuration.syntax;
+
+import static io.lumeo.common.text.YamlWriter.flow;
+
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageFailure;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.events.CollectionEndEvent;
+import org.snakeyaml.engine.v2.events.CollectionStartEvent;
+import org.snakeyaml.engine.v2.events.Event;
+import org.snakeyaml.engine.v2.events.MappingStartEvent;
+import org.snakeyaml.engine.v2.events.NodeEvent;
+import org.snakeyaml.engine.v2.events.ScalarEvent;
+import org.snakeyaml.engine.v2.parser.ParserImpl;
+import org.snakeyaml.engine.v2.scanner.StreamReader;
+
+/// Edits a valid YAML file in place, so that its comments and layout stay.
+///
+/// A path is a list of keys (strings) and list indexes (integers). Values are strings, numbers,
+/// booleans, lists and maps. Each edit is parsed again and compared with the same edit made on the
+/// data, and refused if they differ: so neither an alias nor a hostile value can change anything
+/// else.
+public record YamlEditor(SourceText source) {
+  /// A node with its span in the text. The children of a mapping alternate keys and values.
+  private record Node(Event event, int start, int end, int column, List<Node> children) {
+    boolean isFlow() {
+      return event instanceof CollectionStartEvent collection && collection.isFlow();
+    }
+
+    Optional<Node> child(Object step) {
+      if (step instanceof Integer index) {
+        return children.stream().skip(index).findFirst();
+      }
+      for (int i = 0; event instanceof MappingStartEvent && i < children.size(); i += 2) {
+        if (children.get(i).event instanceof ScalarEvent key && key.getValue().equals(step)) {
+          return Optional.of(children.get(i + 1));
+        }
+      }
+      return Optional.empty();
+    }
+  }
+
+  /// The data at a path, with scalars as strings; empty if there is none.
+  public Optional<Object> get(List<Object> path) {
+    var value = data();
+    for (var step : path) {
+      value = value.flatMap(parent -> child(parent, step));
+    }
+    return value;
+  }
+
+  /// Sets a key of a mapping. Missing mappings on the way are made.
+  public YamlEditor set(List<Object> path, Object value) throws StorageFailure.Refused {
+    var key = (String) path.getLast();
+    var parentPath = path.subList(0, path.size() - 1);
+    if (!parentPath.isEmpty() && get(parentPath).isEmpty()) {
+      return set(parentPath, Map.of(key, value));
+    }
+    var parent = collection(parentPath);
+    var old = parent.child(key);
+    var text =
+        old.isPresent()
+            ? replaced(parent, old.get(), value)
+            : added(parent, key + ": " + flow(value), "");
+    return verified(text, parentPath, map -> asMap(map).put(key, plain(value)));
+  }
+
+  /// Adds a mapping at the end of a list.
+  public YamlEditor append(List<Object> path, Map<String, Object> item)
+      throws StorageFailure.Refused {
+    var list = collection(path);
+    var indent = "\n" + " ".repeat(list.column + 2);
+    var text =
+        list.isFlow()
+            ? added(list, flow(item), "")
+            : added(list, String.join(indent, entries(item)), "- ");
+    return verified(text, path, items -> asList(items).add(plain(item)));
+  }
+
+  /// Removes an item of a list.
+  public YamlEditor remove(List<Object> path, int index) throws StorageFailure.Refused {
+    var list = collection(path);
+    var items = list.children;
+    if (items.size() == 1) {
+      return set(path, List.of());
+    }
+    var item = items.get(index);
+    String text;
+    if (!list.isFlow()) {
+      int line = source.text().lastIndexOf('\n', source.text().lastIndexOf('-', item.start - 1));
+      text = spliced(line, endOfLine(item.end), "");
+    } else if (index == 0) {
+      text = spliced(item.start, items.get(1).start, "");
+    } else {
+      text = spliced(items.get(index - 1).end, item.end, "");
+    }
+    return verified(text, path, all -> asList(all).remove(index));
+  }
+
+  // --- the text
+
+  private String replaced(Node parent, Node old, Object value) {
+    // The dashes of a list may stand below its key; brackets must be indented.
+    var indent = !parent.isFlow() && old.column <= parent.column ? "  " : "";
+    return spliced(old.start, old.end, (old.start == old.end ? " " : indent) + flow(value));
+  }
+
+  private String added(Node parent, String entry, String dash) {
+    if (parent.children.isEmpty()) {
+      return spliced(parent.end - 1, parent.end - 1, entry);
+    }
+    int end = parent.children.getLast().end;
+    return parent.isFlow()
+        ? spliced(end, end, ", " + entry)
+        : spliced(endOfLine(end), endOfLine(end), "\n" + " ".repeat(parent.column) + dash + entry);
+  }
+
+  private String spliced(int start, int end, String insert) {
+    return source.text().substring(0, start) + insert + source.text().substring(end);
+  }
+
+  private int endOfLine(int index) {
+    int end = source.text().indexOf('\n', index);
+    return end < 0 ? source.text().length() : end;
+  }
+
+  /// The entries of a mapping, one line each.
+  public static List<String> entries(Map<?, ?> map) {
+    return map.entrySet().stream().map(e -> e.getKey() + ": " + flow(e.getValue())).toList();
+  }
+
+  private Node collection(List<Object> path) throws StorageFailure.Refused {
+    var settings = LoadSettings.builder().build();
+    var events = new ParserImpl(settings, new StreamReader(settings, source.text()));
+    var node = Optional.<Node>empty();
+    while (node.isEmpty() && events.hasNext()) {
+      if (events.next() instanceof NodeEvent root) {
+        node = Optional.of(node(root, events));
+      }
+    }
+    for (var step : path) {
+      node = node.flatMap(parent -> parent.child(step));
+    }
+    return node.filter(found -> found.event instanceof CollectionStartEvent)
+        .orElseThrow(this::refusal);
+  }
+
+  private Node node(Event event, Iterator<Event> events) {
+    var mark = event.getStartMark().orElseThrow();
+    int start = offset(mark.getIndex());
+    var last = event;
+    var children = new ArrayList<Node>();
+    if (event instanceof CollectionStartEvent collection) {
+      for (last = events.next(); !(last instanceof CollectionEndEvent); last = events.next()) {
+        children.add(node(last, events));
+      }
+      if (!collection.isFlow()) { // the parser ends it only after the comments that follow
+        return new Node(event, start, children.getLast().end, mark.getColumn(), children);
+      }
+    }
+    var span = source.text().substring(start, offset(last.getEndMark().orElseThrow().getIndex()));
+    return new Node(
+        event, start, start + span.stripTrailing().length(), mark.getColumn(), children);
+  }
+
+  private int offset(int codePoints) {
+    return source.text().offsetByCodePoints(0, codePoints);
+  }
+
+  // --- the data
+
+  private YamlEditor verified(String text, List<Object> path, Consumer<Object> edit)
+      throws StorageFailure.Refused {
+    var expected = data().orElseThrow();
+    var target = expected;
+    for (var step : path) {
+      target = child(target, step).orElseThrow();
+    }
+    edit.accept(target);
+    var edited = new YamlEditor(new SourceText(source.file(), text));
+    if (!edited.data().equals(Optional.of(expected))) {
+      throw refusal();
+    }
+    return edited;
+  }
+
+  private StorageFailure.Refused refusal() {
+    return new StorageFailure.Refused(
+        "%s cannot be changed in just this place, as when an alias repeats it"
+            .formatted(source.file()),
+        RemedyAction.APPLY_CONFIG.of().withInstruction("edit the file and run '{command}'"));
+  }
+
+  private Optional<Object> data() {
+    var mistakes = new ArrayList<Mistake>();
+    return YamlText.parse(source, mistakes).filter(_ -> mistakes.isEmpty()).map(YamlEditor::plain);
+  }
+
+  private static Optional<Object> child(Object parent, Object step) {
+    return switch (parent) {
+      case Map<?, ?> map -> Optional.ofNullable(map.get(step));
+      case List<?> list when step instanceof Integer index && index < list.size() ->
+          Optional.of(list.get(index));
+      default -> Optional.empty();
+    };
+  }
+
+  /// A mutable copy with scalars as strings.
+  private static Object plain(Object value) {
+    var entries = new LinkedHashMap<Object, Object>();
+    switch (value) {
+      case Yaml.Mapping mapping ->
+          mapping.entries().forEach(e -> entries.put(e.key(), plain(e.value())));
+      case Map<?, ?> map -> map.forEach((key, item) -> entries.put(key, plain(item)));
+      case Yaml.Sequence sequence -> {
+        return plain(sequence.items());
+      }
+      case List<?> list -> {
+        return new ArrayList<>(list.stream().map(YamlEditor::plain).toList());
+      }
+      default -> {
+        return value instanceof Yaml.Scalar scalar ? scalar.text() : Objects.toString(value);
+      }
+    }
+    return entries;
+  }
+
+  @SuppressWarnings("unchecked") // made by plain
+  private static Map<Object, Object> asMap(Object data) {
+    return (Map<Object, Object>) data;
+  }
+
+  @SuppressWarnings("unchecked") // made by plain
+  private static List<Object> asList(Object data) {
+    return (List<Object>) data;
+  }
+}

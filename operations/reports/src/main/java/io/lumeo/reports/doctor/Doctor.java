@@ -1,0 +1,100 @@
+package io.lumeo.reports.doctor;
+
+import io.lumeo.alerts.Evaluator;
+import io.lumeo.alerts.KnownAlert;
+import io.lumeo.alerts.Rule;
+import io.lumeo.alerts.StatusBoard;
+import io.lumeo.alerts.metrics.Observation;
+import io.lumeo.alerts.metrics.Observations;
+import io.lumeo.common.json.Records;
+import io.lumeo.policies.MetadataNeed;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.CheckResult;
+import io.lumeo.storage.health.ProblemCollector;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// Evaluates the table of rules once for one system, of any kind. A pure function.
+public final class Doctor {
+  private Doctor() {}
+
+  /// All that is wrong, worst first.
+  ///
+  /// @param advisor of the inventory of the diagnosis
+  /// @param rules with the thresholds in force
+  public static Examination examine(CheckResult diagnosis, Advisor advisor, List<Rule> rules) {
+    var inventory = diagnosis.inventory();
+    var now = inventory.takenAt();
+    var seen = new ArrayList<Observation>(Observations.of(inventory, List.of(), now));
+    seen.addAll(Observations.ofChecks(withCommonChecks(diagnosis, advisor)));
+    for (var pool : inventory.pools()) {
+      if (pool.isThin()) {
+        seen.add(Observations.metadataNeeded(inventory, pool, MetadataNeed.bytes(pool)));
+      }
+    }
+    List<KnownAlert> alerts = Evaluator.once(seen, advisor, rules, now);
+    return new Examination(
+        inventory.system(),
+        now,
+        alerts.stream().map(Doctor::problemOf).toList(),
+        gauges(inventory, new StatusBoard(rules, alerts)));
+  }
+
+  /// What the system's own checks and those of every system find.
+  public static CheckResult withCommonChecks(CheckResult diagnosis, Advisor advisor) {
+    var common = new ProblemCollector(diagnosis.inventory());
+    new InventoryChecks(advisor, common).run();
+    return Records.with(
+        diagnosis,
+        "problems",
+        Stream.concat(diagnosis.problems().stream(), common.result().problems().stream()).toList());
+  }
+
+  /// Shows the planned remedies, or else the rule's steps except the one that runs the doctor.
+  private static Problem problemOf(KnownAlert known) {
+    var problem = known.problem();
+    var planned = known.alert().remedies();
+    return problem.withRemedies(
+        planned.isEmpty()
+            ? problem.remedies().stream()
+                .filter(it -> it.action() != RemedyAction.DIAGNOSE)
+                .toList()
+            : planned);
+  }
+
+  /// Whether a problem is ignored when a Lumeo growth rule extends its subject.
+  public static boolean isCuredByGrowth(ProblemCode code, boolean isNote) {
+    return switch (code) {
+      case POOL_OVER_PROVISIONED -> !isNote;
+      case POOL_METADATA_FILLS_FIRST, SNAPSHOT_NOT_EXTENDED -> true;
+      default -> false;
+    };
+  }
+
+  private static List<Gauge> gauges(Inventory inventory, StatusBoard limits) {
+    var gauges = new ArrayList<Gauge>();
+    for (var pool : inventory.pools()) {
+      if (pool.isThin() && !pool.repeatsAnother()) {
+        var name = inventory.nameOf(pool);
+        gauges.add(Gauge.of(name + " data", pool.data(), limits.poolData()));
+        var metadata = pool.metadata();
+        if (metadata != null) {
+          gauges.add(Gauge.of(name + " metadata", metadata, limits.poolMetadata()));
+        }
+      }
+    }
+    for (var volume : inventory.volumes()) {
+      var store = volume.data();
+      if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT && store != null) {
+        gauges.add(Gauge.of(inventory.nameOf(volume) + " store", store, limits.snapshotStore()));
+      }
+    }
+    return gauges;
+  }
+}

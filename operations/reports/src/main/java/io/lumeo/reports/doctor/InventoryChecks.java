@@ -1,0 +1,169 @@
+package io.lumeo.reports.doctor;
+
+import static io.lumeo.problem.Remedy.manual;
+
+import io.lumeo.common.text.Words;
+import io.lumeo.policies.Admission;
+import io.lumeo.policies.SnapshotAdmission;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.health.ProblemCollector;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// The checks that need only an inventory, and so hold for every system.
+record InventoryChecks(Advisor advisor, ProblemCollector problems) {
+  /// From this fill of a file system on it will soon want to grow.
+  private static final double WANTS_TO_GROW = 0.70;
+
+  /// A classic snapshot slows every write for as long as it exists.
+  private static final Duration CLASSIC_SNAPSHOT_AGE = Duration.ofDays(14);
+
+  /// Longer than the twelve months that are kept by default, with a month to spare.
+  private static final Duration THIN_SNAPSHOT_AGE = Duration.ofDays(400);
+
+  /// Clocks of machines differ by less.
+  private static final Duration CLOCK_DIFFERENCE = Duration.ofHours(1);
+
+  void run() {
+    var inventory = advisor.inventory();
+    var classic =
+        inventory.volumes().stream()
+            .filter(volume -> volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT)
+            .collect(Collectors.groupingBy(volume -> String.valueOf(volume.origin())));
+    inventory.pools().forEach(this::snapshotsRefused);
+    for (var volume : inventory.volumes()) {
+      if (volume.kind() != Volume.Kind.CLASSIC_SNAPSHOT) {
+        health(volume);
+      }
+      leftOver(volume);
+      if (volume.isSnapshot()) {
+        age(volume);
+      } else {
+        classicSnapshots(volume, classic.getOrDefault(volume.uuid(), List.of()));
+      }
+    }
+  }
+
+  /// Only a pool that is extended from another one refuses snapshots above its threshold.
+  private void snapshotsRefused(Pool pool) {
+    var state = pool.health().state();
+    if (pool.parent() != null
+        && (state == Health.State.OK || state == Health.State.DEGRADED)
+        && SnapshotAdmission.thin(pool) instanceof Admission.Refused refused
+        && advisor.inventory().volumes().stream().anyMatch(any -> any.pool().equals(pool.uuid()))) {
+      problems.add(
+          ProblemCode.SNAPSHOTS_REFUSED,
+          pool,
+          refused.reason(),
+          SnapshotAdmission.isDataOverThreshold(pool)
+              ? advisor.extendData(pool)
+              : advisor.extendMetadata(pool));
+    }
+  }
+
+  private void health(Volume volume) {
+    var reason = volume.health().reason();
+    switch (volume.health().state()) {
+      case OK, UNKNOWN, WARNING -> {}
+      case DEGRADED -> problems.add(ProblemCode.VOLUME_DEGRADED, volume, reason, List.of());
+      case OUT_OF_SPACE, READ_ONLY, INVALID, FAILED ->
+          problems.add(
+              ProblemCode.VOLUME_FAILED,
+              volume,
+              reason,
+              advisor.inventory().pool(volume.pool()).map(advisor::log).orElse(List.of()));
+    }
+  }
+
+  private void leftOver(Volume volume) {
+    OwnTags.trashedUntilIn(volume.tags())
+        .filter(until -> until.isBefore(advisor.inventory().takenAt()))
+        .ifPresent(until ->
+            problems.add(
+                ProblemCode.TRASH_EXPIRED,
+                volume,
+                "%s has been in the trash past its time, which was %s"
+                    .formatted(name(volume), until),
+                advisor.propose(new Change.Purge(volume.uuid()))));
+    if (volume.tags().contains(OwnTags.VERIFY)) {
+      problems.add(
+          ProblemCode.INSPECTION_LEFT,
+          volume,
+          "%s is the clone of an inspection".formatted(name(volume)),
+          List.of(
+              advisor.targeted(RemedyAction.LIST_PLANS.of().readOnly()),
+              manual("Finish the plan that is listed for it; an agent does so by itself.")));
+    }
+  }
+
+  private void age(Volume snapshot) {
+    var created = snapshot.createdAt();
+    if (created == null
+        || snapshot.tags().stream().anyMatch(tag -> tag.startsWith(OwnTags.hold("")))) {
+      return;
+    }
+    var age = Duration.between(created, advisor.inventory().takenAt());
+    boolean classic = snapshot.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
+    var state = snapshot.health().state();
+    if (age.compareTo(CLOCK_DIFFERENCE.negated()) < 0) {
+      problems.add(
+          ProblemCode.SNAPSHOT_FROM_THE_FUTURE,
+          snapshot,
+          "snapshot %s was made at %s, which is to come".formatted(name(snapshot), created),
+          List.of(advisor.look("timedatectl")));
+    } else if (age.compareTo(classic ? CLASSIC_SNAPSHOT_AGE : THIN_SNAPSHOT_AGE) > 0
+        && state != Health.State.INVALID
+        && state != Health.State.FAILED) {
+      problems.add(
+          ProblemCode.SNAPSHOT_OLD,
+          snapshot,
+          !classic,
+          "snapshot %s is %d days old".formatted(name(snapshot), age.toDays()),
+          advisor.remove(snapshot));
+    }
+  }
+
+  private void classicSnapshots(Volume origin, List<Volume> snapshots) {
+    if (snapshots.size() > SnapshotAdmission.CLASSIC_PER_ORIGIN) {
+      problems.add(
+          ProblemCode.TOO_MANY_CLASSIC_SNAPSHOTS,
+          origin,
+          "%s has %d classic snapshots".formatted(name(origin), snapshots.size()),
+          remove(
+              snapshots.stream()
+                  .sorted(Comparator.comparing(Volume::name))
+                  .skip(SnapshotAdmission.CLASSIC_PER_ORIGIN)));
+    }
+    var usage = origin.fileSystem() == null ? null : origin.fileSystem().usage();
+    if (usage != null
+        && usage.ratio() >= WANTS_TO_GROW
+        && origin.active()
+        && !snapshots.isEmpty()) {
+      problems.add(
+          ProblemCode.EXTENSION_BLOCKED,
+          origin,
+          "%s is %s full and cannot be extended while it is active and has classic snapshots"
+              .formatted(name(origin), Words.percent(usage.ratio())),
+          remove(snapshots.stream()));
+    }
+  }
+
+  private List<Remedy> remove(Stream<Volume> volumes) {
+    return volumes.flatMap(volume -> advisor.remove(volume).stream()).toList();
+  }
+
+  private String name(Volume volume) {
+    return advisor.inventory().nameOf(volume);
+  }
+}

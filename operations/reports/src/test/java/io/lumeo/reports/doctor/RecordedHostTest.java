@@ -1,0 +1,104 @@
+package io.lumeo.reports.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.lumeo.alerts.Rules;
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Commands;
+import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.LvmSystem;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Severity;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.testing.ManyVolumes;
+import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.Transcript;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// What is said of a real host, recorded in the rig as two LVMs reported it.
+class RecordedHostTest {
+  /// Half a day after the recordings.
+  private static final Instant NOW = Instant.parse("2026-11-27T12:00:00Z");
+
+  @TempDir Path folder;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
+  void whatIsWrongWithTheExampleHostIsFound(String recording) throws StorageFailure {
+    var recorded = Transcript.ofLvmHost(recording);
+    var host =
+        ScriptedCommands.answering(
+            command -> recorded.answer(command).orElseGet(() -> backups(command)));
+    var examined = examine(system(host));
+    assertThat(examined.findings())
+        .extracting(Problem::severity, Problem::code, Problem::subject)
+        .contains(
+            tuple(Severity.CRITICAL, ProblemCode.DEVICE_MISSING, "half"),
+            tuple(Severity.CRITICAL, ProblemCode.VOLUME_FAILED, "half/across"),
+            tuple(Severity.CRITICAL, ProblemCode.SNAPSHOT_INVALID, "main/over-snap"),
+            tuple(Severity.WARNING, ProblemCode.POOL_OVER_PROVISIONED, "main/pool"),
+            tuple(Severity.WARNING, ProblemCode.FILE_SYSTEM_BEHIND, "main/grown"),
+            tuple(Severity.WARNING, ProblemCode.BACKUP_OUTDATED, "wide"),
+            tuple(Severity.INFO, ProblemCode.SNAPSHOT_NOT_EXTENDED, "main/before-upgrade"));
+    assertThat(examined.findings())
+        .filteredOn(finding -> finding.code() == ProblemCode.FILE_SYSTEM_BEHIND)
+        .flatExtracting(SampleHost::changes)
+        .containsExactly("resize-volume main/grown");
+    assertThat(NagiosAnswer.of(examined).exit()).isEqualTo(2);
+    assertThat(folder).as("nothing is written").isEmptyDirectory();
+  }
+
+  /// What the recordings do not hold: a backup of `main` that is up to date, and none of `wide`.
+  private static CommandResult backups(Command command) {
+    return switch (command.program()) {
+      case "lvm" ->
+          ScriptedCommands.success(
+              "backup=1\nbackup_dir=\"/etc/lvm/backup\"\narchive_dir=\"/etc/lvm/archive\"\n");
+      case "lsblk" -> ScriptedCommands.success("{}");
+      case "grep" -> ScriptedCommands.success("/etc/lvm/backup/main\0\tseqno = 99999\n");
+      case "find" -> ScriptedCommands.success("/etc/lvm/archive/main_00001-1.vg\n");
+      default -> throw new AssertionError("not recorded: " + command);
+    };
+  }
+
+  @Test
+  void twoHundredVolumesAreWell() throws StorageFailure {
+    var examined = examine(system(new ManyVolumes(200)));
+    assertThat(examined.findings())
+        .extracting(Problem::code)
+        .as("but for a spare and a backup, of which that host says nothing")
+        .containsExactly(
+            ProblemCode.NO_METADATA_SPARE,
+            ProblemCode.NO_METADATA_SPARE,
+            ProblemCode.BACKUP_OUTDATED);
+    assertThat(examined.gauges()).hasSize(4);
+  }
+
+  private static Examination examine(LvmSystem system) throws StorageFailure {
+    var diagnosis = system.diagnose(seen -> new Advisor(seen, system::preview, List.of()));
+    var advisor = new Advisor(diagnosis.inventory(), system::preview, List.of());
+    return Doctor.examine(diagnosis, advisor, Rules.defaults());
+  }
+
+  private LvmSystem system(Commands commands) {
+    return new LvmSystem(
+        "host",
+        commands,
+        folder,
+        new DriverRules(0, folder.resolve("vgcfg"), 50, 30, Path.of("/run/lumeo/inspect")),
+        InstantSource.fixed(NOW),
+        new Random(1));
+  }
+}

@@ -1,0 +1,41 @@
+package io.lumeo.reports.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class TextReportTest {
+
+  @Test
+  void aFindingIsProblemConsequenceAndCommands() {
+    var examined = new SampleHost().poolMetadata(0.90).poolExtendsItself(null).examine();
+    assertThat(String.join("\n", TextReport.lines(examined)))
+        .isEqualTo(
+            """
+            CRITICAL  vg/pool  Metadata of thin pool vg/pool on here is 90 % full
+                When it is full, the whole pool turns read-only and needs a repair, however much data space is
+                free.
+                $ extend-pool-metadata vg/pool 256M
+
+            1 critical, 0 warnings, 0 notes\
+            """);
+  }
+
+  @Test
+  void nothingIsSaidInOneLine() {
+    assertThat(TextReport.lines(new SampleHost().examine()))
+        .containsExactly("nothing found that would bite");
+  }
+
+  @Test
+  void noLineOfAConsequenceIsWiderThanATerminal() {
+    DoctorTest.rows()
+        .forEach(row -> {
+          var host = new SampleHost();
+          row.ill().make(host);
+          assertThat(TextReport.lines(host.examine()))
+              .filteredOn(line -> line.startsWith("    ") && !line.startsWith("    $"))
+              .allMatch(line -> line.length() <= 100);
+        });
+  }
+}

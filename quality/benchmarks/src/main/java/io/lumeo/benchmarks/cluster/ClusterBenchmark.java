@@ -1,0 +1,85 @@
+package io.lumeo.benchmarks.cluster;
+
+import io.lumeo.benchmarks.Figure;
+import io.lumeo.benchmarks.Figure.Target;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Lumeo's cluster beside Ceph, HDFS and three plain writers. All run from the beginning to the
+/// end, and take turns at each row.
+public final class ClusterBenchmark {
+  private static final double START_SECONDS = 10;
+  private static final double REPAIR_SECONDS = 30;
+  private static final double LEADER_PAUSE_MILLIS = 2_000;
+
+  private final Path root;
+  private final Path scratch;
+
+  public ClusterBenchmark(Path root, Path scratch) {
+    this.root = root;
+    this.scratch = scratch;
+  }
+
+  public List<Figure> run() throws IOException, InterruptedException {
+    var figures = new ArrayList<Figure>();
+    try (var ours = contestant("lumeo");
+        var ceph = contestant("ceph");
+        var hdfs = contestant("hdfs");
+        var plain = contestant("plain")) {
+      for (var row : ClusterRow.values()) {
+        var rounds = Rounds.of(row, List.of(ours, ceph, hdfs, plain));
+        figures.add(rounds.beside(ceph));
+        figures.add(rounds.beside(hdfs));
+        if (plain.excuse(row).isEmpty()) {
+          figures.add(rounds.beside(plain, new Target.None()));
+        }
+        promise(row, rounds.ourMedian()).ifPresent(figures::add);
+      }
+    }
+    return figures;
+  }
+
+  /// Says what one system reaches. Without a peer there is no figure for the page.
+  ///
+  /// @param system `lumeo`, `ceph`, `hdfs` or `plain`
+  public List<Figure> alone(String system) throws IOException, InterruptedException {
+    try (var one = contestant(system)) {
+      for (var row : ClusterRow.values()) {
+        Rounds.of(row, List.of(one));
+      }
+    }
+    return List.of();
+  }
+
+  private ClusterContestant<? super ClusterRow> contestant(String system) throws IOException {
+    var folder = Files.createDirectory(scratch.resolve(system));
+    return switch (system) {
+      case "lumeo" -> new VolumeJobs(new LumeoCluster(root.resolve("bin/lumeo"), folder));
+      case "ceph" -> new VolumeJobs(new CephCluster(root, folder));
+      case "hdfs" -> new HdfsCluster(root, folder);
+      case "plain" -> new PlainWriters(folder);
+      default -> throw new IllegalArgumentException("no system " + system);
+    };
+  }
+
+  /// The times that are promised whatever the peers do.
+  private static Optional<Figure> promise(ClusterRow row, double value) {
+    return switch (row) {
+      case START ->
+          Optional.of(
+              new Figure(row.title(), "once", value, " s", new Target.AtMost(START_SECONDS)));
+      case REPAIR ->
+          Optional.of(
+              new Figure(row.title(), "once", value, " s", new Target.AtMost(REPAIR_SECONDS)));
+      case LEADER_KILLED_GROWING ->
+          Optional.of(
+              new Figure(
+                  row.title(), "once", value, " ms", new Target.AtMost(LEADER_PAUSE_MILLIS)));
+      default -> Optional.empty();
+    };
+  }
+}

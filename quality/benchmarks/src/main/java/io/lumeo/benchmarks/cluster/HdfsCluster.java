@@ -1,0 +1,84 @@
+package io.lumeo.benchmarks.cluster;
+
+import io.lumeo.benchmarks.Processes;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Hadoop's mini-cluster in a JVM of its own, which also has its client:
+/// `quality/benchmarks/hdfs/MiniHdfs.java` is told the name of a row, and answers with the value.
+final class HdfsCluster implements ClusterContestant<Row> {
+  private final Path sources;
+  private final Path folder;
+  private @Nullable Process process;
+
+  HdfsCluster(Path root, Path folder) {
+    this.sources = root.resolve("quality/benchmarks/hdfs");
+    this.folder = folder;
+  }
+
+  @Override
+  public String name() {
+    return "HDFS";
+  }
+
+  @Override
+  public Optional<String> excuse(Row row) {
+    if (!(row instanceof ClusterRow ofVolumes)) {
+      return Optional.empty();
+    }
+    return switch (ofVolumes) {
+      case WRITE_1, WRITE_16, FLUSHED_1, FLUSHED_16 -> Optional.of("HDFS cannot overwrite");
+      case CLONE -> Optional.of("HDFS has no clones");
+      case MEMORY_OF_DATANODE, MEMORY_OF_MASTER -> Optional.of("the mini-cluster is one process");
+      case LEADER_KILLED, LEADER_KILLED_GROWING -> Optional.of("the mini-cluster has one namenode");
+      default -> Optional.empty();
+    };
+  }
+
+  @Override
+  public double measure(Row row) throws IOException {
+    if (process == null) {
+      process = launch();
+    }
+    if (row == ClusterRow.MEMORY_OF_ALL) {
+      return Processes.residentBytes(process.pid()) / (double) (1 << 20);
+    }
+    process.outputWriter().write(row.name() + "\n");
+    process.outputWriter().flush();
+    var answer = process.inputReader().readLine();
+    if (answer == null) {
+      throw new IOException(
+          "HDFS has ended at '%s': %s".formatted(row.title(), Files.readString(log())));
+    }
+    return Double.parseDouble(answer);
+  }
+
+  @Override
+  public void close() {
+    if (process != null) {
+      process.destroyForcibly().onExit().join();
+    }
+  }
+
+  private Process launch() throws IOException {
+    return new ProcessBuilder(
+            Path.of(System.getProperty("java.home"), "bin/java").toString(),
+            "-Xmx2g",
+            "-XX:-UsePerfData",
+            "--enable-native-access=ALL-UNNAMED",
+            "-Djava.io.tmpdir=" + folder,
+            "-cp",
+            Files.readString(sources.resolve("target/classpath")).strip(),
+            sources.resolve("MiniHdfs.java").toString())
+        .directory(folder.toFile())
+        .redirectError(log().toFile())
+        .start();
+  }
+
+  private Path log() {
+    return folder.resolve("hdfs.log");
+  }
+}

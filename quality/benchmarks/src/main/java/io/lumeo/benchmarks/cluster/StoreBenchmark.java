@@ -1,0 +1,235 @@
+package io.lumeo.benchmarks.cluster;
+
+import io.lumeo.benchmarks.Figure;
+import io.lumeo.benchmarks.Figure.Target;
+import io.lumeo.benchmarks.Medians;
+import io.lumeo.block.FileDevice;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.store.LoggedStore;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
+
+/// A datanode's store beside a raw file with `fdatasync`, in one process and in turns.
+public final class StoreBenchmark {
+  private static final Geometry GEOMETRY = Geometry.STANDARD;
+  private static final int WRITERS = 16;
+  private static final int MIB = 1 << 20;
+
+  /// Of each writer, whose extent it is.
+  private static final long MAPPED_BYTES = 16L * MIB;
+
+  private static final int ROUNDS = 3;
+
+  /// What a write meets.
+  private enum Ground {
+    MAPPED,
+    NEW,
+    SHARED
+  }
+
+  /// Where writers write, each in an extent of its own.
+  private interface Subject extends Closeable {
+    /// Makes all extents that ground again.
+    void prepare(Ground ground) throws IOException;
+
+    void write(int writer, long offset, MemorySegment source) throws IOException;
+
+    void flush() throws IOException;
+  }
+
+  @FunctionalInterface
+  private interface Load {
+    double rate(Subject subject) throws IOException, InterruptedException;
+  }
+
+  private final MemorySegment bytes = Arena.ofAuto().allocate(MIB, 4096).fill((byte) 1);
+  private final Subject store;
+  private final Subject raw;
+
+  private StoreBenchmark(Subject store, Subject raw) {
+    this.store = store;
+    this.raw = raw;
+  }
+
+  public static List<Figure> run(Path scratch) throws IOException, InterruptedException {
+    var folder = Files.createDirectories(scratch.resolve("store"));
+    long sizeBytes = WRITERS * GEOMETRY.extentBytes();
+    try (var store = new Store(LoggedStore.open(folder, 4 * sizeBytes, GEOMETRY));
+        var raw = new Raw(FileDevice.create(scratch.resolve("store.raw"), sizeBytes))) {
+      return new StoreBenchmark(store, raw).figures();
+    }
+  }
+
+  private List<Figure> figures() throws IOException, InterruptedException {
+    var figures = new ArrayList<Figure>();
+    figures.add(measure("1 MiB stream, new blocks", " MiB/s", Ground.NEW, this::stream));
+    figures.add(measure("1 MiB stream, mapped blocks", " MiB/s", Ground.MAPPED, this::stream));
+    for (var ground : List.of(Ground.MAPPED, Ground.SHARED, Ground.NEW)) {
+      for (int depth : new int[] {1, WRITERS}) {
+        var title =
+            "4 KiB flushed write, %s blocks, depth %d"
+                .formatted(ground.name().toLowerCase(Locale.ROOT), depth);
+        figures.add(measure(title, "/s", ground, one -> flushedWrites(one, ground, depth)));
+      }
+    }
+    return figures;
+  }
+
+  /// One round more warms up.
+  private Figure measure(String what, String unit, Ground ground, Load load)
+      throws IOException, InterruptedException {
+    var ours = new ArrayList<Double>();
+    var theirs = new ArrayList<Double>();
+    for (int round = 0; round <= ROUNDS; round++) {
+      store.prepare(ground);
+      ours.add(load.rate(store));
+      raw.prepare(ground);
+      theirs.add(load.rate(raw));
+    }
+    ours.removeFirst();
+    theirs.removeFirst();
+    return new Figure(
+        what + " : raw file",
+        "%,.0f%s beside %,.0f%s"
+            .formatted(Medians.median(ours), unit, Medians.median(theirs), unit),
+        Medians.ofRatios(ours, theirs),
+        "×",
+        new Target.None());
+  }
+
+  /// Durable at its end.
+  private double stream(Subject subject) throws IOException {
+    long begun = System.nanoTime();
+    for (int writer = 0; writer < WRITERS; writer++) {
+      for (long offset = 0; offset < MAPPED_BYTES; offset += MIB) {
+        subject.write(writer, offset, bytes);
+      }
+    }
+    subject.flush();
+    return perSecond(WRITERS * MAPPED_BYTES / MIB, begun);
+  }
+
+  /// Each write of a writer goes to another block, unless they are mapped.
+  private double flushedWrites(Subject subject, Ground ground, int depth)
+      throws IOException, InterruptedException {
+    long blocks = MAPPED_BYTES / GEOMETRY.blockBytes();
+    long writes = WRITERS * blocks * (ground == Ground.MAPPED && depth > 1 ? 8 : 1);
+    var jobs = new ArrayList<Callable<Long>>();
+    for (int job = 0; job < depth; job++) {
+      long first = job;
+      jobs.add(() -> {
+        var random = ThreadLocalRandom.current();
+        for (long i = first; i < writes; i += depth) {
+          long block = i / WRITERS % blocks;
+          long offset = block * GEOMETRY.blockBytes() + random.nextLong(64) * 4096;
+          subject.write((int) (i % WRITERS), offset, bytes.asSlice(0, 4096));
+          subject.flush();
+        }
+        return first;
+      });
+    }
+    try (var threads = Executors.newFixedThreadPool(depth)) {
+      long begun = System.nanoTime();
+      for (Future<Long> job : threads.invokeAll(jobs)) {
+        job.get();
+      }
+      return perSecond(writes, begun);
+    } catch (ExecutionException e) {
+      throw new IOException("a writer failed", e);
+    }
+  }
+
+  private static double perSecond(long count, long begunNanos) {
+    return count * 1e9 / (System.nanoTime() - begunNanos);
+  }
+
+  private static final class Store implements Subject {
+    private final LoggedStore store;
+
+    /// The pid of the first writer's extent.
+    private long first = 1;
+
+    Store(LoggedStore store) {
+      this.store = store;
+    }
+
+    @Override
+    public void prepare(Ground ground) throws IOException {
+      if (ground == Ground.MAPPED) {
+        return;
+      }
+      first += WRITERS;
+      for (long pid = first; pid < first + WRITERS; pid++) {
+        store.create(pid, ground == Ground.SHARED ? pid - WRITERS : 0, new byte[0]);
+      }
+      store.flush();
+    }
+
+    @Override
+    public void write(int writer, long offset, MemorySegment source) throws IOException {
+      store.write(first + writer, offset, source);
+    }
+
+    @Override
+    public void flush() throws IOException {
+      store.flush();
+    }
+
+    @Override
+    public void close() throws IOException {
+      store.close();
+    }
+  }
+
+  /// It cannot share, and overwrites instead.
+  private static final class Raw implements Subject {
+    private final FileDevice file;
+
+    /// For flushes that run side by side, which those of a [FileDevice] do not.
+    private final FileChannel channel;
+
+    Raw(FileDevice file) throws IOException {
+      this.file = file;
+      this.channel = FileChannel.open(file.path(), StandardOpenOption.WRITE);
+    }
+
+    @Override
+    public void prepare(Ground ground) throws IOException {
+      if (ground == Ground.NEW) {
+        file.discard(0, file.sizeBytes());
+        flush();
+      }
+    }
+
+    @Override
+    public void write(int writer, long offset, MemorySegment source) throws IOException {
+      file.write(writer * GEOMETRY.extentBytes() + offset, source);
+    }
+
+    @Override
+    public void flush() throws IOException {
+      channel.force(false);
+    }
+
+    @Override
+    public void close() throws IOException {
+      try (file) {
+        channel.close();
+      }
+    }
+  }
+}

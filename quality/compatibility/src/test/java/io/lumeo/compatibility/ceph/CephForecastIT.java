@@ -1,0 +1,124 @@
+package io.lumeo.compatibility.ceph;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.ProblemStore;
+import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.change.ChangeRecorder;
+import io.lumeo.agent.change.ChangeService;
+import io.lumeo.agent.forecast.UsageForecast;
+import io.lumeo.agent.process.TimeSource;
+import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.agent.watch.Watch;
+import io.lumeo.audit.AuditLocation;
+import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.Redaction;
+import io.lumeo.ceph.CephDriver;
+import io.lumeo.configuration.ConfigurationReader;
+import io.lumeo.configuration.ReadResult;
+import io.lumeo.configuration.Secrets;
+import io.lumeo.configuration.syntax.SourceText;
+import io.lumeo.forecasts.FullDate;
+import io.lumeo.forecasts.Measure;
+import io.lumeo.forecasts.Poll;
+import io.lumeo.forecasts.Samples;
+import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.reports.MarkdownReport;
+import io.lumeo.state.Database;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.content.VolumeInspector;
+import io.lumeo.testing.Repository;
+import io.lumeo.testing.Transcript;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The forecast and the report of a pool of Ceph, by the recorded answers of a real one.
+@Tag("ceph")
+@Tag("agent")
+class CephForecastIT {
+  private static final Instant NOW = Instant.parse("2026-03-31T00:00:00Z");
+  private static final String RECORDED =
+      "drivers/ceph/src/test/resources/io/lumeo/ceph/ceph18.transcript";
+  private static final int HOURS = 14 * 24;
+
+  @Test
+  void aPoolIsForecastToReachItsQuotaAndIsInTheReport(@TempDir Path state) throws Exception {
+    var yaml =
+        """
+        state: %s
+        hosts: [{name: big, kind: ceph}]
+        reports: [{name: weekly, schedule: 0 7 * * 1}]
+        """
+            .formatted(state);
+    var read = new ConfigurationReader().read(List.of(new SourceText("lumeo.yaml", yaml)));
+    var configuration = ((ReadResult.Valid) read).configuration();
+    var host = Transcript.read(Repository.root().resolve(RECORDED)).replay();
+    var system =
+        CephDriver.on(
+            host, "big", Map.of("pools", "example"), state, () -> NOW, VolumeInspector.NONE);
+    var setup = new HostSetup(configuration.hosts().getFirst(), system, host);
+    var seen = new PollResult.Seen(setup, NOW, system.inventory(), system.usage(), Duration.ZERO);
+    var pool = seen.inventory().pool("example").orElseThrow();
+    var tenant = seen.inventory().pool("example/tenant").orElseThrow();
+    var log = new AuditLocation(state.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
+
+    try (var database = Database.open(state.resolve("state.db"));
+        var audit = AuditLog.open(log, database, () -> NOW, new Random(1), Redaction.none())) {
+      var time = TimeSource.system();
+      var agent =
+          new AgentState(
+              database,
+              audit,
+              ChangeRecorder.open(audit, database),
+              new ChangeService(time),
+              RunHistory.open(database),
+              ProblemStore.open(database),
+              new Secrets(_ -> Optional.empty()),
+              time,
+              () -> configuration);
+      Watch.open(agent, "test").close(); // leaves the state of an agent that has run
+      grow(Samples.open(database), pool, tenant);
+      var monitoring = new OnDemandMonitoring(configuration, database, List.of(seen));
+
+      var dates = monitoring.forecast("big", NOW).orElseThrow().datesOf(pool.uuid());
+      assertThat(Duration.between(NOW, FullDate.first(dates).orElseThrow().when().likely()))
+          .isBetween(Duration.ofDays(12), Duration.ofDays(16));
+      var report = monitoring.report(configuration.reports().getFirst(), Duration.ofDays(7), NOW);
+      assertThat(MarkdownReport.of(report))
+          .contains("example may be full", "example/tenant", "golden")
+          .doesNotContain("tenant may be full");
+      assertThat(monitoring.fillings(monitoring.forecast("big", NOW).orElseThrow()))
+          .as("a namespace fills with its pool")
+          .extracting(UsageForecast::uuid)
+          .containsExactly(tenant.traits().dataPool());
+    }
+  }
+
+  /// In two weeks to half of its quota.
+  private static void grow(Samples samples, Pool pool, Pool namespace) {
+    var repeated = new SeriesKey("big", namespace.uuid(), Measure.DATA_USED);
+    var key = new SeriesKey("big", pool.uuid(), Measure.DATA_USED);
+    double perHour = pool.data().sizeBytes() / 2.0 / HOURS;
+    samples.addAll(
+        IntStream.rangeClosed(0, HOURS)
+            .mapToObj(hour ->
+                new Poll(
+                    NOW.minus(Duration.ofHours(HOURS - hour)),
+                    Map.of(key, hour * perHour, repeated, hour * perHour)))
+            .toList());
+    samples.flush();
+    samples.rollUp(NOW);
+  }
+}

@@ -1,0 +1,32 @@
+package io.lumeo.compatibility.ceph;
+
+import io.lumeo.compatibility.Document;
+import io.lumeo.compatibility.PageRunner;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Repository;
+import io.lumeo.testing.rig.CephRig;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Runs the manual's page on Ceph, on a host that is a client of a real one.
+@Nightly
+@Tag("docs")
+@Tag("ceph")
+public class CephInTheManualIT {
+  public static final String PAGE = "ceph.md";
+
+  @Test
+  void thePageDoesWhatItSays(@TempDir Path scratch) throws IOException, InterruptedException {
+    try (var rig = CephRig.start(scratch.resolve("c"))) {
+      var setUp =
+          "mount -t tmpfs none /etc/ceph; cp %s /etc/ceph/; export LUMEO_STATE=$PWD/state"
+              .formatted(rig.daemons().configuration());
+      new PageRunner(scratch)
+          .runBesideServers(
+              Document.read(Repository.root().resolve("docs/manual").resolve(PAGE)), setUp);
+    }
+  }
+}

@@ -1,0 +1,226 @@
+package io.lumeo.compatibility.ceph;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.ceph.CephDriver;
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Commands;
+import io.lumeo.commands.LocalCommands;
+import io.lumeo.common.Progress;
+import io.lumeo.compatibility.OperationsSuite;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.service.local.ServedVolumes;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Tool;
+import io.lumeo.testing.rig.CephRig;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/// The operations suite on a real Ceph. `quiet` holds an ext4; `busy` is written by QEMU.
+@Nightly
+@Tag("ceph")
+@Tag("policies")
+class OperationsOnCephIT extends OperationsSuite {
+  private static final long MIB = 1 << 20;
+
+  CephRig.Release release() {
+    return CephRig.Release.INSTALLED;
+  }
+
+  @Override
+  public Place open(Path folder) throws Exception {
+    var rig = CephRig.start(folder.resolve("c"), release());
+    try {
+      return new Cluster(rig, folder);
+    } catch (Exception | AssertionError e) {
+      rig.close();
+      throw e;
+    }
+  }
+
+  @Test
+  void aPlanThatWasCutIsFoundAndFinished() throws StorageFailure {
+    var cluster = (Cluster) place();
+    var commands = cluster.rig.commands();
+    expectACutPlanIsFoundAndFinished(
+        cluster.system(
+            new Commands() {
+              @Override
+              public String host() {
+                return commands.host();
+              }
+
+              @Override
+              public CommandResult run(Command command)
+                  throws CommandFailure, InterruptedException {
+                if (command.arguments().contains("rename")) {
+                  throw new Died();
+                }
+                return commands.run(command);
+              }
+            }));
+  }
+
+  private static final class Cluster implements Place {
+    private static final int BLOCK = 64 << 10;
+    private static final int BUSY_BLOCKS = 48;
+
+    /// Leaves the processor to the suite.
+    private static final Duration BETWEEN_WRITES = Duration.ofMillis(200);
+
+    private final CephRig rig;
+    private final Path folder;
+    private final StorageSystem system;
+    private final Tool.Background server;
+    private final FutureTask<byte[]> writer = new FutureTask<>(this::keepWriting);
+    private final CountDownLatch stopped = new CountDownLatch(1);
+
+    Cluster(CephRig rig, Path folder) throws Exception {
+      this.rig = rig;
+      this.folder = folder;
+      system = system(rig.commands());
+      rig.ceph("osd", "pool", "set-quota", CephRig.POOL, "max_bytes", 512 * MIB);
+      rig.rbd("create", "foreign", "--size", "16M");
+      // No policy lets a pool grow that is less than 1 % full.
+      qemuIo("rbd/foreign", "write -P 1 0 8M");
+      var pool = system.inventory().pool(CephRig.POOL).orElseThrow().uuid();
+      for (var name : List.of("busy", "quiet")) {
+        system.apply(
+            system.plan(new Change.CreateVolume(pool, name, 256 * MIB, new TreeSet<>())),
+            Progress.none());
+      }
+      Tool.named("mkfs.ext4")
+          .run("-q", "-O", "^has_journal", "-b", 4096, image(), "8M")
+          .expectSuccess();
+      store();
+      var socket = folder.resolve("busy.sock");
+      server =
+          Tool.named("qemu-nbd")
+              .start(
+                  "--persistent", "--format=raw", "--socket=" + socket, rig.qemuAddress("rbd/busy"))
+              .await(() -> Files.exists(socket));
+      Thread.ofPlatform().daemon().start(writer);
+    }
+
+    StorageSystem system(Commands commands) throws StorageFailure {
+      return CephDriver.on(
+          commands,
+          "ceph",
+          rig.options(),
+          folder.resolve("state"),
+          InstantSource.system(),
+          ServedVolumes.seenBy(LocalCommands.direct(), false));
+    }
+
+    private void qemuIo(String spec, String command) {
+      Tool.named("qemu-io").run("-f", "raw", "-c", command, rig.qemuAddress(spec)).expectSuccess();
+    }
+
+    /// The file system of `quiet`, which is edited here.
+    private Path image() {
+      return folder.resolve("quiet.img");
+    }
+
+    private void store() {
+      qemuIo("rbd/quiet", "write -s %s 0 8M".formatted(image()));
+    }
+
+    private void fetch(String spec) {
+      Tool.named("qemu-img")
+          .run(
+              "dd", "-f", "raw", "bs=4M", "count=2", "if=" + rig.qemuAddress(spec), "of=" + image())
+          .expectSuccess();
+    }
+
+    /// Returns what each block holds in the end.
+    private byte[] keepWriting() throws IOException, InterruptedException {
+      var written = new byte[BUSY_BLOCKS];
+      try (var device =
+          NbdClient.connect(UnixDomainSocketAddress.of(folder.resolve("busy.sock")), "")) {
+        for (int i = 0; !stopped.await(BETWEEN_WRITES.toMillis(), TimeUnit.MILLISECONDS); i++) {
+          byte value = (byte) (1 + i % 100);
+          device.writeThrough(
+              (long) (i % BUSY_BLOCKS) * BLOCK, MemorySegment.ofArray(new byte[BLOCK]).fill(value));
+          written[i % BUSY_BLOCKS] = value;
+        }
+      }
+      return written;
+    }
+
+    @Override
+    public StorageSystem system() {
+      return system;
+    }
+
+    @Override
+    public String pool() {
+      return CephRig.POOL;
+    }
+
+    @Override
+    public void write(String name) throws IOException {
+      fetch("rbd/quiet");
+      var file = Files.writeString(folder.resolve("file"), name + "\n");
+      Tool.named("debugfs")
+          .run("-w", "-R", "write %s %s".formatted(file, name), image())
+          .expectSuccess();
+      store();
+    }
+
+    @Override
+    public boolean holds(String uuid, String name) throws StorageFailure {
+      fetch(String.valueOf(system.details(uuid).get("rbd")));
+      return Tool.named("debugfs").run("-R", "cat " + name, image()).stdout().equals(name + "\n");
+    }
+
+    @Override
+    public void writeAndDelete(long bytes) {
+      qemuIo("rbd/quiet", "write -P 0 64M " + bytes);
+    }
+
+    /// Each writer has closed the image by the time it returns.
+    @Override
+    public void rest() {}
+
+    @Override
+    public boolean isLookedInto() {
+      return true;
+    }
+
+    @Override
+    public void expectWritten() throws Exception {
+      stopped.countDown();
+      var written = writer.get();
+      fetch("rbd/busy");
+      var stored = MemorySegment.ofArray(Files.readAllBytes(image()));
+      for (int i = 0; i < BUSY_BLOCKS; i++) {
+        assertThat(stored.get(ValueLayout.JAVA_BYTE, (i + 1L) * BLOCK - 1)).isEqualTo(written[i]);
+      }
+    }
+
+    @Override
+    public void close() {
+      stopped.countDown();
+      server.close();
+      rig.close();
+    }
+  }
+}

@@ -1,0 +1,29 @@
+package io.lumeo.compatibility.cluster;
+
+import io.lumeo.compatibility.Document;
+import io.lumeo.compatibility.EveryCommandInTheDocsIT;
+import io.lumeo.compatibility.PageRunner;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Repository;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The manual's page about backups, on real processes with three masters.
+@Nightly
+@Tag("backup")
+@Tag("docs")
+@Tag("cli")
+@Tag("service")
+@Tag("metadata")
+class ClusterBackupIT {
+  @TempDir Path scratch;
+
+  @Test
+  void thePageDoesWhatItSays() throws IOException, InterruptedException {
+    var page = Repository.root().resolve("docs/manual").resolve(EveryCommandInTheDocsIT.BACKUP);
+    new PageRunner(scratch).run(Document.read(page));
+  }
+}

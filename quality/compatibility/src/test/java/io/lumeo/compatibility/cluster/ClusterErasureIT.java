@@ -1,0 +1,27 @@
+package io.lumeo.compatibility.cluster;
+
+import io.lumeo.compatibility.Document;
+import io.lumeo.compatibility.EveryCommandInTheDocsIT;
+import io.lumeo.compatibility.PageRunner;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Repository;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The manual's page about erasure coding, with real processes and curl.
+@Nightly
+@Tag("docs")
+@Tag("cli")
+@Tag("service")
+@Tag("files")
+@Tag("erasure")
+class ClusterErasureIT {
+  @Test
+  void theManualDoesWhatItSays(@TempDir Path folder) throws IOException, InterruptedException {
+    var page = Repository.path(Path.of("docs/manual", EveryCommandInTheDocsIT.ERASURE));
+    new PageRunner(folder).run(Document.read(page));
+  }
+}

@@ -1,0 +1,77 @@
+package io.lumeo.compatibility.cluster;
+
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.protocol.files.Precondition;
+import io.lumeo.compatibility.HostNetwork;
+import io.lumeo.compatibility.LumeoUp;
+import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The web console in a real browser before a real cluster. What is looked at and done there is in
+/// `app/console/src/test/browser/cluster`; with `-Drewrite=true` it makes the manual's picture
+/// anew.
+@Nightly
+@Order(8)
+@Tag("console")
+@Tag("cluster")
+@Tag("master")
+class ClusterInChromiumIT {
+  private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
+
+  @Test
+  void aStoppedDatanodeIsShownAndAVolumeExplained(@TempDir Path nodes, @TempDir Path folder)
+      throws IOException {
+    try (var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 3, 1)) {
+      WholeCommand.run(
+              "volume", "create", "db", "1G", "-O", "replicas=3,thick", "--dir", cluster.folder())
+          .expectSuccess();
+      try (var admin = AdminClient.open(cluster.credentials());
+          var files = ClusterFiles.open(admin)) {
+        var notes =
+            files.put("example.org/notes 1.txt", new ByteArrayInputStream(new byte[] {'h', 'i'}));
+        for (int i = 100; i <= 200; i++) {
+          files.copy(notes.id(), "example.org/logs/" + i, null, Precondition.NONE);
+        }
+      }
+      cluster.stop("datanode-3");
+      Files.writeString(
+          folder.resolve("lumeo.yaml"),
+          """
+          state: %1$s/state
+          audit: {file: %1$s/state/audit.jsonl}
+          hosts:
+            - {name: local, kind: pool, folder: %1$s}
+            - {name: east, kind: lumeofs, credentials: %2$s}
+          metrics: {port: 0}
+          monitors: {pollInterval: 5s, slowestPoll: 5s}
+          """
+              .formatted(folder, cluster.credentials()));
+      try (var _ = LumeoUp.in(folder)) {
+        var browser =
+            Tool.of(List.of(ROOT.resolve("app/console/build").toString()))
+                .with("LUMEO_DIR", folder.toString())
+                .with("LUMEO_CLUSTER", "east")
+                .with("NO_COLOR", "1")
+                .within(Timeouts.LONG_JOB);
+        if (Boolean.getBoolean("rewrite")) {
+          browser = browser.with("LUMEO_PICTURES", ROOT.resolve("docs/images/console").toString());
+        }
+        var visitor = browser;
+        HostNetwork.exclusively(() -> visitor.run("browse").expectSuccess());
+      }
+    }
+  }
+}

@@ -1,0 +1,169 @@
+package io.lumeo.compatibility.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.compatibility.cluster.Machines.Machine;
+import io.lumeo.testing.Timeouts;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// A cluster of real processes, each on one of [Machines]: 3 masters, 4 datanodes and 2 gateways.
+final class ClusterOnMachines implements AutoCloseable {
+  private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
+
+  /// On a machine so busy that processes stand still for seconds, masters keep no leader without
+  /// it.
+  private static final Integer ELECTION_MILLIS = Integer.getInteger("election");
+
+  private final Machines machines;
+  private final Map<String, Machine> hosts = new TreeMap<>();
+  private final Path logs;
+  private ProcessCluster processes;
+
+  /// Starts nothing yet, so that [#close] tidies up after a start that fails.
+  ///
+  /// @param logs the folder for what the processes have said
+  ClusterOnMachines(Path dir, Path logs) {
+    this.machines = new Machines(dir);
+    this.logs = logs;
+  }
+
+  void start(Path dir) throws IOException {
+    var shape =
+        new LocalCluster.Shape(
+            3, 4, 2, node -> hosts.computeIfAbsent(node, machines::add).address());
+    var layout = LocalCluster.create(new ClusterFolder(dir), shape);
+    if (ELECTION_MILLIS != null) {
+      for (var master : nodes("master")) {
+        var file = dir.resolve("configs/%s.json".formatted(master));
+        var setting = "{\"election_timeout\": %d,".formatted(ELECTION_MILLIS);
+        Files.writeString(file, setting + Files.readString(file).substring(1));
+      }
+    }
+    processes = new ProcessCluster(layout, node -> machine(node).enter(), logs);
+    nodes().forEach(this::start);
+    // The first node of a build creates the AOT cache, which takes minutes on a busy machine.
+    awaitThat(Timeouts.LONG_JOB, this::status);
+    awaitWhole();
+  }
+
+  List<String> nodes() {
+    return List.copyOf(hosts.keySet());
+  }
+
+  /// The nodes of a role: `master`, `datanode` or `gateway`.
+  List<String> nodes(String role) {
+    return nodes().stream().filter(node -> node.startsWith(role)).toList();
+  }
+
+  Machine machine(String node) {
+    return hosts.get(node);
+  }
+
+  /// The `host:port` of a node's requests.
+  String endpoint(String node) {
+    return processes.layout().node(node).endpoint();
+  }
+
+  AdminClient admin() {
+    return processes.admin();
+  }
+
+  List<SocketAddress> gateways() {
+    return processes.layout().nbdSockets().values().stream()
+        .<SocketAddress>map(UnixDomainSocketAddress::of)
+        .toList();
+  }
+
+  ClusterStatus status() throws IOException {
+    return admin()
+        .call(new AdminRequest.Status(false), Duration.ofSeconds(2), Duration.ofSeconds(4));
+  }
+
+  void start(String node) {
+    processes.start(node);
+  }
+
+  /// Stops a node with SIGTERM, and starts it again.
+  void upgrade(String node) {
+    assertThat(processes.stop(node)).as("the exit code of " + node).isZero();
+    start(node);
+  }
+
+  ClusterFolder folder() {
+    return processes.layout().folder();
+  }
+
+  /// `kill -9` of all at one instant.
+  void kill(List<String> nodes) {
+    processes.kill(nodes);
+  }
+
+  void signal(String signal, List<String> nodes) {
+    processes.signal(nodes, signal);
+  }
+
+  /// No fault here is a reason for a process to end by itself.
+  void assertAllRun() {
+    processes.assertAllRun();
+  }
+
+  /// Waits until every node is up and every extent has all its replicas.
+  void awaitWhole() {
+    awaitThat(() -> {
+      var status = status();
+      assertThat(status.masters().silent()).as("silent masters").isEmpty();
+      assertThat(status.gateways()).hasSize(2).allMatch(ClusterStatus.Gateway::up, "up");
+      assertThat(status.datanodes())
+          .hasSize(4)
+          .allMatch(node -> node.up() && node.space().failedBytes() == 0, "up, with its disk");
+      var healing = status.healing();
+      assertThat(healing.degraded() + healing.unavailable() + healing.damaged())
+          .as("%s", healing)
+          .isZero();
+    });
+  }
+
+  void awaitThat(org.awaitility.core.ThrowingRunnable assertion) {
+    awaitThat(Timeouts.HANG, assertion);
+  }
+
+  private void awaitThat(Duration timeout, org.awaitility.core.ThrowingRunnable assertion) {
+    await()
+        .atMost(timeout)
+        .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(LOOK_AGAIN)
+        .failFast(this::assertAllRun)
+        .untilAsserted(() -> {
+          try {
+            assertion.run();
+          } catch (ClusterException noLeader) {
+            throw new AssertionError(noLeader.getMessage(), noLeader);
+          }
+        });
+  }
+
+  @Override
+  public void close() {
+    try (machines) {
+      if (processes != null) {
+        processes.close();
+      }
+    }
+  }
+}

@@ -1,0 +1,30 @@
+package io.lumeo.compatibility.cluster;
+
+import io.lumeo.compatibility.Document;
+import io.lumeo.compatibility.PageRunner;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Repository;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
+
+/// Runs the pages on installing a cluster node by node, and on using one. Each starts a cluster of
+/// real processes, as [ClusterInTheReadmeIT] does in every check.
+@Nightly
+@Tag("node")
+@Tag("docs")
+public class ClusterSetUpPagesIT {
+  public static final List<String> PAGES =
+      List.of("manual/cluster-install.md", "manual/cluster.md");
+
+  @ParameterizedTest
+  @FieldSource("PAGES")
+  void aPageDoesWhatItSays(String page, @TempDir Path scratch)
+      throws IOException, InterruptedException {
+    new PageRunner(scratch).run(Document.read(Repository.path(Path.of("docs", page))));
+  }
+}

@@ -1,0 +1,164 @@
+package io.lumeo.compatibility.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cluster.driver.RollingUpgrade;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.compatibility.Document;
+import io.lumeo.compatibility.EveryCommandInTheDocsIT;
+import io.lumeo.compatibility.PageRunner;
+import io.lumeo.server.WholeCommand;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Repository;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import io.lumeo.testing.rig.Launcher;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `lumeo cluster upgrade --all` on real processes under load.
+@Nightly
+@Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
+@Tag("network")
+@Tag("metadata")
+@Tag("cli")
+@Tag("service")
+class ClusterUpgradeIT {
+  /// Between the steps of the client, which shares its processors with ten processes.
+  private static final Duration PACE = Duration.ofMillis(50);
+
+  private interface Step {
+    void run() throws IOException;
+  }
+
+  /// The nodes' logs are in it.
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path folder;
+
+  @Test
+  void noCallOnVolumesFilesOrBucketsFails() throws Exception {
+    try (var up = start()) {
+      try (var client = clientOfAVolume(up);
+          var admin = AdminClient.open(new ClusterFolder(cluster()).credentials());
+          var files = new FileLoad(admin, new Random(1))) {
+        var s3 = clientOfABucket();
+        s3.step();
+        files.awaitProgress();
+
+        assertThat(underLoad(client, () -> during(this::restartAll, s3::step))).hasSize(9);
+
+        files.awaitProgress();
+        files.finish();
+        assertThat(files.failures()).isEmpty();
+        client.readAll();
+        s3.readAll();
+      }
+      scrubAndStop(up);
+    }
+  }
+
+  @Test
+  void theManualDoesWhatItSays() throws IOException, InterruptedException {
+    var page = Repository.path(Path.of("docs/manual", EveryCommandInTheDocsIT.UPGRADE));
+    new PageRunner(folder).run(Document.read(page));
+  }
+
+  private Tool.Background start() {
+    return Tool.of(List.of(Launcher.path()))
+        .with("JAVA_HOME", System.getProperty("java.home"))
+        .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
+        .within(Timeouts.LONG_JOB)
+        .start("cluster", "up", cluster(), "--restart-after", "1s");
+  }
+
+  private PatientClient clientOfAVolume(Tool.Background up) throws IOException {
+    up.await(() -> Files.exists(cluster().resolve("server.json")));
+    lumeo("volume", "create", "db", PatientClient.VOLUME_BYTES).expectSuccess();
+    return new PatientClient(cluster().resolve("nbd.sock"), "db");
+  }
+
+  private PatientS3Client clientOfABucket() throws IOException {
+    var key = S3Cluster.Key.of(lumeo("access-key", "create", "load"));
+    var endpoint = LocalCluster.open(new ClusterFolder(cluster())).s3Urls().getFirst();
+    return new PatientS3Client(endpoint + "/bucket", key, folder);
+  }
+
+  private void scrubAndStop(Tool.Background up) {
+    assertThat(up.output()).doesNotContain("has failed", "was killed");
+    lumeo("cluster", "scrub").expectSuccess();
+    Tool.named("kill").run(up.pid()).expectSuccess();
+    assertThat(up.awaitEnd()).isZero();
+  }
+
+  private List<RollingUpgrade.Step> restartAll() throws StorageFailure {
+    var upgrade = Upgrades.of(new ClusterFolder(cluster()), this::stop);
+    var plan = upgrade.plan(true);
+    upgrade.run(plan);
+    return plan;
+  }
+
+  /// Returns when the process has ended. The supervisor starts the next.
+  private void stop(RollingUpgrade.Step step) {
+    var script = "pid=$(cat \"$0\") && kill $pid && tail --pid=$pid -f /dev/null";
+    var pid = cluster().resolve(step.node()).resolve("pid");
+    Tool.named("sh").run("-c", script, pid).expectSuccess();
+  }
+
+  /// Does `work` while `client` writes and reads, and snapshots are taken.
+  private <T> T underLoad(PatientClient client, Callable<T> work) throws Exception {
+    var steps = new AtomicInteger();
+    return during(
+        work,
+        () -> {
+          client.step();
+          if (steps.incrementAndGet() % 40 == 0) {
+            lumeo("snapshot", "create", "db@at-" + System.nanoTime()).expectSuccess();
+          }
+        });
+  }
+
+  /// Does `work` in another thread, and meanwhile one step after the other.
+  private static <T> T during(Callable<T> work, Step step) throws Exception {
+    var upgrade = new FutureTask<>(work);
+    Thread.ofPlatform().daemon().start(upgrade);
+    var steps = new AtomicInteger();
+    await()
+        .atMost(Timeouts.LONG_JOB)
+        .pollInSameThread()
+        .pollInterval(PACE)
+        .until(() -> {
+          step.run();
+          steps.incrementAndGet();
+          return upgrade.isDone();
+        });
+    assertThat(steps).hasValueGreaterThan(1);
+    return upgrade.get();
+  }
+
+  private Tool.Result lumeo(Object... words) {
+    return WholeCommand.run(
+        Stream.concat(Stream.of(words), Stream.of("--dir", cluster())).toArray());
+  }
+
+  private Path cluster() {
+    return folder.resolve("c");
+  }
+}

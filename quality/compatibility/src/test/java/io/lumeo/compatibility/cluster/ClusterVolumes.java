@@ -1,0 +1,137 @@
+package io.lumeo.compatibility.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.block.ExtentState;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.status.ClusterStatus;
+import io.lumeo.cluster.protocol.status.VolumeInfo;
+import io.lumeo.compatibility.ServedVolumes;
+import io.lumeo.testing.Timeouts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// The volumes of a real cluster with one gateway, however its nodes run.
+abstract class ClusterVolumes implements ServedVolumes {
+  /// Longer than usual, or on a busy machine one election follows another.
+  static final int ELECTION_MILLIS = 2000;
+
+  static final int REPLICAS = 3;
+  private static final Duration ATTEMPT = Duration.ofSeconds(30);
+
+  /// Makes such a cluster, and starts nothing.
+  static LocalCluster layOut(Path folder, int masters, int datanodes) throws IOException {
+    var shape = new LocalCluster.Shape(masters, datanodes, 1, LocalCluster.randomLoopback());
+    var place = LocalCluster.create(new ClusterFolder(folder.resolve("c")), shape).folder();
+    for (int number = 1; masters > 1 && number <= masters; number++) {
+      var file = place.path().resolve("configs/master-%d.json".formatted(number));
+      var key = "{\"election_timeout\": %d,".formatted(ELECTION_MILLIS);
+      Files.writeString(file, key + Files.readString(file).substring(1));
+    }
+    return LocalCluster.open(place);
+  }
+
+  abstract AdminClient admin();
+
+  /// Asks until a leader answers.
+  <R extends Record> R call(AdminRequest<R> request) throws IOException {
+    return admin().call(request, ATTEMPT, Timeouts.HANG);
+  }
+
+  ClusterStatus status() throws IOException {
+    return call(new AdminRequest.Status(false));
+  }
+
+  String leader() {
+    return await().until(() -> status().masters().leader(), Objects::nonNull);
+  }
+
+  /// Waits until every extent has all its replicas.
+  void awaitHealed() {
+    await()
+        .untilAsserted(() -> {
+          var healing = status().healing();
+          assertThat(List.of(healing.degraded(), healing.unavailable(), healing.damaged()))
+              .as("%s", healing)
+              .containsOnly(0);
+        });
+  }
+
+  @Override
+  public void createVolume(String name, long sizeBytes) throws IOException {
+    var options = new VolumeChange.Options(REPLICAS, 1, false, null, false);
+    submit(new VolumeChange.Create(newUuid(), name, sizeBytes, options, new TreeSet<>()));
+  }
+
+  @Override
+  public void createSnapshot(String name, String origin) throws IOException {
+    var snapshot =
+        new VolumeChange.SnapshotOf(info(origin).uuid(), newUuid(), name, new TreeSet<>());
+    submit(new VolumeChange.Snapshot(List.of(snapshot)));
+  }
+
+  @Override
+  public void createClone(String name, String snapshot) throws IOException {
+    submit(new VolumeChange.Clone(info(snapshot).uuid(), newUuid(), name, null, new TreeSet<>()));
+  }
+
+  /// A snapshot is refused if a busy machine takes too long to flush, and a gateway gives a lease
+  /// back a moment after its client has gone.
+  void submit(VolumeChange change) {
+    var request = new AdminRequest.Submit(newUuid(), change);
+    var passing = List.of(ClusterException.Code.REFUSED, ClusterException.Code.BUSY);
+    await()
+        .ignoreExceptionsMatching(
+            e -> e instanceof ClusterException it && passing.contains(it.code()))
+        .untilAsserted(() -> call(request));
+  }
+
+  @Override
+  public int blockBytes() {
+    return Geometry.STANDARD.blockBytes();
+  }
+
+  /// As the datanodes tell it. The masters' figure follows later.
+  @Override
+  public long mappedBytes(String volume) throws IOException {
+    var bytes = new AtomicLong();
+    try (var device = connect(volume)) {
+      device.extents(
+          0,
+          device.sizeBytes(),
+          (_, length, state) -> {
+            bytes.addAndGet(state == ExtentState.HOLE ? 0 : length);
+            return true;
+          });
+    }
+    return bytes.get();
+  }
+
+  @Override
+  public long exclusiveBytes(String volume) throws IOException {
+    call(new AdminRequest.Scan());
+    return info(volume).uniqueBytes() / REPLICAS;
+  }
+
+  private VolumeInfo info(String volume) throws IOException {
+    return call(new AdminRequest.GetVolumes(List.of(volume))).volumes().getFirst();
+  }
+
+  private static String newUuid() {
+    return UUID.randomUUID().toString();
+  }
+}

@@ -1,0 +1,259 @@
+package io.lumeo.compatibility.cluster;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.common.json.Records;
+import io.lumeo.compatibility.Contents;
+import io.lumeo.testing.InMemory;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Timeouts;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A bit of any file of one node is flipped, or the file is deleted. Nothing wrong is returned, by
+/// the volume or by any replica, and the cluster becomes whole again: by itself, unless the node
+/// has lost the means to prove who it is.
+@Tag("consensus")
+@Tag("network")
+@Tag("store")
+@Tag("datanode")
+@Tag("node")
+class DamagedNodesIT {
+  private static final long EXTENT = Geometry.STANDARD.extentBytes();
+  private static final int BYTES = 256 << 10;
+  private static final String DATANODE = "datanode-1";
+  private static final List<String> MASTERS = List.of("master-1", "master-2", "master-3");
+
+  @TempDir(factory = InMemory.class)
+  Path folder;
+
+  private final Random random = new Random(19);
+  private final Map<String, List<byte[]>> contents = new TreeMap<>();
+
+  @Test
+  void aDatanodeIsMendedAfterDamageToItsDataItsLogAndItsCertificate() throws IOException {
+    damageADatanode("FLIP store.data|DELETION store.log|FLIP node.pem");
+  }
+
+  @Nightly
+  @Test
+  void aDatanodeIsMendedAfterDamageToAnyFile() throws IOException {
+    damageADatanode(".*");
+  }
+
+  @Nightly
+  @Test
+  void dataThatRotsWhileADatanodeRunsIsFoundAndMended() throws IOException {
+    try (var cluster = filled(1)) {
+      restart(cluster, DATANODE); // moves the data from the log to its place
+      var block = requireNonNull(contents.get("volume")).getFirst();
+      assertThat(Damage.flipWithin(store(cluster).resolve("store.data"), block)).isPositive();
+
+      expectWhole(cluster);
+
+      restart(cluster, DATANODE); // so it was no cache that answered
+      expectWhole(cluster);
+    }
+  }
+
+  @Nightly
+  @Test
+  void anyFileOfAStoreMayBeDamagedWhileItRuns() throws IOException {
+    try (var cluster = filled(1)) {
+      for (var file : files(store(cluster))) {
+        for (var damage : Damage.values()) {
+          damage.inflict(file, random);
+          expectVolumes(cluster);
+          restart(cluster, DATANODE);
+          expectWhole(cluster);
+        }
+      }
+    }
+  }
+
+  @Nightly
+  @Test
+  void aMasterThatHasLostItsVoteOrItsLogJoinsAgain() throws IOException {
+    damageMasters("FLIP raft-meta|DELETION log_inprogress_N");
+  }
+
+  @Nightly
+  @Test
+  void aMasterIsMendedAfterDamageToAnyFile() throws IOException {
+    damageMasters(".*");
+  }
+
+  private void damageADatanode(String wanted) throws IOException {
+    try (var cluster = filled(1)) {
+      var done = new TreeSet<String>();
+      while (damageOneFile(cluster, DATANODE, wanted, done)) {
+        expectWhole(cluster);
+      }
+      assertThat(done).hasSizeGreaterThanOrEqualTo(3);
+    }
+  }
+
+  /// Takes them in turn, so that in the end all that is known has passed through mended ones.
+  private void damageMasters(String wanted) throws IOException {
+    try (var cluster = filled(MASTERS.size())) {
+      var done = new TreeSet<String>();
+      while (damageOneFile(cluster, MASTERS.get(done.size() % MASTERS.size()), wanted, done)) {
+        expectWhole(cluster);
+      }
+      assertThat(done).hasSizeGreaterThanOrEqualTo(2);
+    }
+  }
+
+  /// Stops the node, does the next damage that is wanted and not yet done, and starts it again.
+  ///
+  /// @return false if none was left
+  private boolean damageOneFile(ServedCluster cluster, String name, String wanted, Set<String> done)
+      throws IOException {
+    var node = cluster.nodes().layout().node(name);
+    cluster.nodes().stop(name);
+    for (var file : files(node.dataFolder())) {
+      for (var damage : Damage.values()) {
+        var what = damage + " " + String.valueOf(file.getFileName()).replaceAll("\\d+", "N");
+        if (what.matches(wanted) && done.add(what)) {
+          damage.inflict(file, random);
+          startDamaged(cluster, node, file);
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private void startDamaged(ServedCluster cluster, NodeConfiguration node, Path file)
+      throws IOException {
+    var raft = node.dataFolder().resolve("raft");
+    long asideBefore = setAside(node);
+    try {
+      cluster.nodes().start(node);
+    } catch (IOException refusal) {
+      if (!file.startsWith(node.certificates())) {
+        throw refusal;
+      }
+      assertThat(refusal).hasMessageContaining("'lumeo cluster token'");
+      Files.move(node.certificates(), Files.createTempDirectory(folder, "old").resolve("files"));
+      var token = cluster.lumeo("cluster token " + Records.word(node.peer().role())).strip();
+      cluster.nodes().start(Records.with(node, "joinToken", token));
+    }
+    if (file.startsWith(raft) && !file.endsWith("in_use.lock")) {
+      assertThat(setAside(node)).as("noticed in %s", file).isEqualTo(asideBefore + 1);
+    }
+  }
+
+  private static long setAside(NodeConfiguration node) throws IOException {
+    try (var entries = Files.list(node.dataFolder())) {
+      return entries.filter(entry -> entry.toString().contains("raft.damaged-")).count();
+    }
+  }
+
+  /// A volume of two extents, one of which it shares with a snapshot.
+  private ServedCluster filled(int masters) throws IOException {
+    var cluster = ServedCluster.in(folder, masters);
+    cluster.createVolume("volume", 2 * EXTENT);
+    var first = write(cluster, 0);
+    var second = write(cluster, 1);
+    cluster.createSnapshot("snapshot", "volume");
+    contents.put("snapshot", List.of(first, second));
+    contents.put("volume", List.of(first, write(cluster, 1)));
+    expectWhole(cluster);
+    return cluster;
+  }
+
+  private byte[] write(ServedCluster cluster, int slot) throws IOException {
+    var bytes = Contents.random(random, BYTES);
+    try (var device = cluster.connect("volume")) {
+      device.writeThrough(slot * EXTENT, MemorySegment.ofArray(bytes));
+    }
+    return bytes;
+  }
+
+  private void expectWhole(ServedCluster cluster) throws IOException {
+    expectVolumes(cluster);
+    await().pollInterval(Duration.ofMillis(500)).until(() -> allReplicasAnswer(cluster));
+    cluster.awaitWhole();
+  }
+
+  private void expectVolumes(ServedCluster cluster) throws IOException {
+    for (var volume : contents.entrySet()) {
+      try (var device = cluster.connect(volume.getKey())) {
+        for (int slot = 0; slot < volume.getValue().size(); slot++) {
+          assertThat(Contents.read(device, slot * EXTENT, BYTES))
+              .isEqualTo(volume.getValue().get(slot));
+        }
+      }
+    }
+  }
+
+  /// A replica may fail until it is mended; a wrong byte fails the test at once.
+  private boolean allReplicasAnswer(ServedCluster cluster) throws IOException {
+    for (var volume : contents.entrySet()) {
+      for (var extent :
+          cluster.call(new AdminRequest.ListExtents(volume.getKey(), 0, 2)).extents()) {
+        var slot = extent.slot();
+        if (slot.current().size() < 3) {
+          return false;
+        }
+        var read =
+            new DatanodeRequest.Read(
+                slot.pid(), slot.generation(), DatanodeRequest.CLOSED, 0, BYTES);
+        for (var replica : slot.current()) {
+          try {
+            var data = cluster.admin().call(replica.address(), read, Timeouts.HANG);
+            assertThat(data.bytes().toArray(ValueLayout.JAVA_BYTE))
+                .as("extent %d on %s", slot.pid(), replica.node())
+                .isEqualTo(volume.getValue().get(slot.index()));
+          } catch (ClusterException _) {
+            return false;
+          }
+        }
+      }
+    }
+    return true;
+  }
+
+  private static void restart(ServedCluster cluster, String node) throws IOException {
+    cluster.nodes().stop(node);
+    cluster.nodes().start(node);
+  }
+
+  private static Path store(ServedCluster cluster) {
+    return cluster.nodes().layout().node(DATANODE).dataFolder().resolve("disk-1");
+  }
+
+  /// Without what was set aside. The last names come first, for a master's list of first members is
+  /// not made again.
+  private static List<Path> files(Path root) throws IOException {
+    try (var files = Files.walk(root)) {
+      return files
+          .filter(file ->
+              Files.isRegularFile(file) && !root.relativize(file).toString().contains("damaged-"))
+          .sorted(Comparator.reverseOrder())
+          .toList();
+    }
+  }
+}

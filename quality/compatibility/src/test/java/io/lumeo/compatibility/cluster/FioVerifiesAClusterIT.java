@@ -1,0 +1,22 @@
+package io.lumeo.compatibility.cluster;
+
+import io.lumeo.compatibility.ServedVolumes;
+import io.lumeo.compatibility.pool.FioVerifiesOurExportIT;
+import io.lumeo.testing.Nightly;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// The suite of fio on a volume in three replicas, while nodes die.
+@Nightly
+@Tag("gateway")
+@Tag("node")
+class FioVerifiesAClusterIT extends FioVerifiesOurExportIT {
+  @RegisterExtension static final Outages OUTAGES = new Outages(3, 8 << 20);
+
+  @Override
+  public ServedVolumes serveIn(Path folder) throws IOException {
+    return OUTAGES.serve();
+  }
+}

@@ -1,0 +1,42 @@
+package io.lumeo.compatibility.cluster;
+
+import io.lumeo.compatibility.ServedVolumes;
+import io.lumeo.compatibility.pool.LibnbdReadsOurExportIT;
+import io.lumeo.testing.InMemory;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Repetitions;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The suite of libnbd on a volume in three replicas; at night while nodes die.
+@Tag("gateway")
+@Tag("node")
+class LibnbdReadsAClusterIT extends LibnbdReadsOurExportIT {
+  @RegisterExtension static final Outages OUTAGES = new Outages(1, 512 << 10);
+
+  @TempDir(factory = InMemory.class)
+  Path nodes;
+
+  @Override
+  public ServedVolumes serveIn(Path folder) throws IOException {
+    return Repetitions.of(0, 1) > 0 ? OUTAGES.serve() : ServedCluster.in(nodes, 1);
+  }
+
+  @Nightly
+  @Test
+  @Override
+  public void nbdcopyCopiesBothWaysOverSeveralConnections() throws IOException {
+    super.nbdcopyCopiesBothWaysOverSeveralConnections();
+  }
+
+  @Nightly
+  @Test
+  @Override
+  public void connectionsSeeEachOthersWrites() throws IOException {
+    super.connectionsSeeEachOthersWrites();
+  }
+}

@@ -1,0 +1,97 @@
+package io.lumeo.compatibility.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.protocol.files.FileQuery;
+import io.lumeo.cluster.protocol.files.FileVersion;
+import io.lumeo.testing.InMemory;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Repository;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import io.lumeo.testing.rig.Launcher;
+import io.lumeo.testing.rig.OwnMounts;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `lumeo client mount` with the real kernel, in the hands of cp, rsync, tar, dd and two shells.
+@Tag("fuse")
+@Tag("files")
+class MountedFilesIT {
+  private static final Path SCRIPT =
+      Path.of("quality/compatibility/src/test/resources/io/lumeo/compatibility/mounted-files.sh");
+
+  /// In this namespace alone `/dev/fuse` is everybody's, as distributions have it. The user may
+  /// read the checkout wherever it is, but not mount.
+  private static final String AS_NOBODY =
+      """
+      mount -t tmpfs none /mnt && mknod -m 666 /mnt/fuse c 10 229 && mount --bind /mnt/fuse /dev/fuse &&
+        setpriv --reuid 65534 --regid 65534 --clear-groups \
+          --inh-caps +dac_read_search --ambient-caps +dac_read_search "$@"
+      """;
+
+  @TempDir(factory = InMemory.class)
+  Path nodes;
+
+  @Test
+  void anOrdinaryUserWritesAndReads(@TempDir Path folder) throws IOException {
+    withCluster(
+        folder,
+        scratch -> {
+          Tool.named("chown").run("-R", "65534:65534", scratch).expectSuccess();
+          run(List.of("sh", "-c", AS_NOBODY, "sh"), "read_write", scratch);
+        });
+  }
+
+  @Nightly
+  @Test
+  void whatRootWritesIsThereForAMountThatOnlyReads(@TempDir Path folder) throws IOException {
+    withCluster(
+        folder,
+        scratch -> {
+          run(List.of(), "read_write", scratch);
+          run(List.of(), "read_only", scratch);
+        });
+  }
+
+  private void withCluster(Path folder, Consumer<Path> work) throws IOException {
+    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+    var scratch = Files.createDirectory(folder.resolve("scratch"));
+    try (var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 1, 0);
+        var admin = AdminClient.open(cluster.credentials());
+        var files = ClusterFiles.open(admin)) {
+      files.put("implied/by/a/file", InputStream.nullInputStream());
+      Tool.named("cp").run("-r", cluster.credentials(), scratch.resolve("admin")).expectSuccess();
+
+      work.accept(scratch);
+
+      var top = files.list(FileQuery.of(FileQuery.Scope.CURRENT, "", "/"));
+      assertThat(top.files()).extracting(FileVersion::path).containsExactly("shell");
+      assertThat(top.folders()).containsExactly("out/");
+    }
+  }
+
+  private static void run(List<String> as, String part, Path scratch) {
+    var words = new ArrayList<>(OwnMounts.with("--pid", "--fork", "--kill-child", "--mount-proc"));
+    words.addAll(as);
+    Tool.of(words)
+        .within(Timeouts.LONG_JOB)
+        .with("LC_ALL", "C.UTF-8")
+        .with("JAVA_HOME", System.getProperty("java.home"))
+        .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
+        .run(Repository.path(SCRIPT).toAbsolutePath(), part, Launcher.path(), scratch)
+        .expectSuccess();
+  }
+}

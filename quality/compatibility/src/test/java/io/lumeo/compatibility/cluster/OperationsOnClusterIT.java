@@ -1,0 +1,204 @@
+package io.lumeo.compatibility.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.driver.ClusterDriver;
+import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.common.Progress;
+import io.lumeo.common.json.Records;
+import io.lumeo.compatibility.OperationsSuite;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.health.Health;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.testing.InMemory;
+import io.lumeo.tuning.Place;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The operations suite on a real cluster in this process. Its volumes are written over NBD, and
+/// what the suite calls a file is a block of the volume here.
+@Tag("cluster")
+@Tag("node")
+@Tag("policies")
+class OperationsOnClusterIT extends OperationsSuite {
+  private static final int BLOCK = 64 << 10;
+  private static final long MIB = 1 << 20;
+
+  @TempDir(factory = InMemory.class)
+  static Path nodes;
+
+  @Override
+  public Place open(Path folder) throws Exception {
+    var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 3, 1);
+    var options = Map.of("credentials", cluster.credentials().toString());
+    var system =
+        new ClusterDriver().open("fs", options, folder.resolve("state"), InstantSource.system());
+    var pool = system.inventory().pools().getFirst().uuid();
+    create(system, pool, "busy", 64 * MIB, Map.of());
+    // Tests run without the optimising compiler, where TLS is slow, and `quiet` gets 24 MiB.
+    create(system, pool, "quiet", 64 * MIB, Map.of("replicas", "1"));
+    // No policy lets a pool grow that is less than 1 % full.
+    create(system, pool, "foreign", 512 * MIB, Map.of("thick", "true"));
+    return new Served(cluster, system);
+  }
+
+  private static void create(
+      StorageSystem system, String pool, String name, long bytes, Map<String, String> options)
+      throws StorageFailure {
+    var create =
+        new Change.CreateVolume(
+            pool, name, bytes, new TreeSet<>(), null, null, null, new TreeMap<>(options));
+    system.apply(system.plan(create), Progress.none());
+  }
+
+  private static final class Served implements Place {
+    private static final int BUSY_BLOCKS = 48;
+
+    /// Leaves the processor to the suite.
+    private static final Duration BETWEEN_WRITES = Duration.ofMillis(50);
+
+    private final InProcessCluster cluster;
+    private final StorageSystem system;
+    private final FutureTask<byte[]> writer = new FutureTask<>(this::keepWriting);
+    private final CountDownLatch stopped = new CountDownLatch(1);
+
+    Served(InProcessCluster cluster, StorageSystem system) {
+      this.cluster = cluster;
+      this.system = system;
+      Thread.ofPlatform().daemon().start(writer);
+    }
+
+    private BlockDevice connect(String volume) throws IOException {
+      return NbdClient.connect(UnixDomainSocketAddress.of(cluster.nbdSocket(1)), volume);
+    }
+
+    /// Returns what each block holds in the end.
+    private byte[] keepWriting() throws IOException, InterruptedException {
+      var written = new byte[BUSY_BLOCKS];
+      try (var device = connect("busy")) {
+        for (int i = 0; !stopped.await(BETWEEN_WRITES.toMillis(), TimeUnit.MILLISECONDS); i++) {
+          byte value = (byte) (1 + i % 100);
+          device.writeThrough((long) (i % BUSY_BLOCKS) * BLOCK, block(value));
+          written[i % BUSY_BLOCKS] = value;
+        }
+      }
+      return written;
+    }
+
+    private static MemorySegment block(byte value) {
+      return MemorySegment.ofArray(new byte[BLOCK]).fill(value);
+    }
+
+    private static byte lastByte(BlockDevice device, long offset) throws IOException {
+      var block = block((byte) 0);
+      device.read(offset, block);
+      return block.get(ValueLayout.JAVA_BYTE, BLOCK - 1);
+    }
+
+    /// Which block stands for the file of that name.
+    private static long place(String name) {
+      return Math.floorMod(name.hashCode(), 100) * (long) BLOCK;
+    }
+
+    @Override
+    public StorageSystem system() {
+      return system;
+    }
+
+    @Override
+    public String pool() {
+      return "pool";
+    }
+
+    @Override
+    public void write(String name) throws Exception {
+      try (var device = connect("quiet")) {
+        device.writeThrough(place(name), block((byte) 7));
+      }
+      rest();
+    }
+
+    @Override
+    public boolean holds(String uuid, String name) throws Exception {
+      try (var device = connect(uuid)) {
+        return lastByte(device, place(name)) == 7;
+      } finally {
+        rest();
+      }
+    }
+
+    @Override
+    public void writeAndDelete(long bytes) throws Exception {
+      try (var device = connect("quiet")) {
+        for (long done = 0; done < bytes; done += MIB) {
+          device.writeThrough(16 * MIB + done, MemorySegment.ofArray(new byte[(int) MIB]));
+        }
+      }
+      rest();
+    }
+
+    /// As the manual says: a higher capacity, and a restart of that datanode.
+    @Override
+    public void addDiskSpace(long bytes) throws IOException {
+      var node = cluster.layout().node("datanode-1");
+      var role = (NodeConfiguration.DatanodeRole) node.role();
+      var disk = role.disks().getFirst();
+      var larger = Records.with(disk, "capacityBytes", disk.capacityBytes() + bytes);
+      cluster.stop(node.id());
+      cluster.start(Records.with(node, "role", Records.with(role, "disks", List.of(larger))));
+      await().until(() -> ClusterAdministration.of(system).status().health() == Health.State.OK);
+    }
+
+    /// The gateway gives a lease back a moment after its client has gone.
+    @Override
+    public void rest() throws StorageFailure {
+      await()
+          .until(() ->
+              system.inventory().volumes().stream()
+                  .allMatch(volume -> !volume.open() || volume.name().equals("busy")));
+      ClusterAdministration.of(system).scan();
+    }
+
+    @Override
+    public boolean isLookedInto() {
+      return false;
+    }
+
+    @Override
+    public void expectWritten() throws Exception {
+      stopped.countDown();
+      var written = writer.get();
+      try (var device = connect("busy")) {
+        for (int i = 0; i < BUSY_BLOCKS; i++) {
+          assertThat(lastByte(device, (long) i * BLOCK)).isEqualTo(written[i]);
+        }
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      stopped.countDown();
+      cluster.close();
+    }
+  }
+}

@@ -1,0 +1,212 @@
+package io.lumeo.compatibility.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import io.lumeo.testing.rig.Launcher;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+
+/// A cluster whose nodes are real processes that the test starts, stops, kills and pauses; nothing
+/// restarts them. They are called `master-1`, `datanode-1`, `gateway-1` and so on. Closing kills
+/// them all. Thread-safe.
+final class ProcessCluster implements AutoCloseable {
+  /// The nightly suites move much data, and TLS is slow without the second compiler.
+  private static final String OPTIONS =
+      Boolean.getBoolean("nightly") ? "-ea" : Launcher.SHORT_LIVED;
+
+  private static final int LOG_LINES = 40;
+
+  private final LocalCluster layout;
+  private final Function<String, List<String>> prefix;
+  private final Map<String, Tool.Background> running = new ConcurrentHashMap<>();
+  private final Path logs;
+  private final AdminClient admin;
+
+  /// Starts nothing yet.
+  ///
+  /// @param prefix the words before a node's command, by its name: `ip netns exec …`
+  /// @param logs the folder that gets what a process has said, when it has ended
+  ProcessCluster(LocalCluster layout, Function<String, List<String>> prefix, Path logs)
+      throws IOException {
+    this.logs = logs;
+    this.layout = layout;
+    this.prefix = prefix;
+    admin = AdminClient.open(layout.folder().credentials());
+  }
+
+  /// Makes one on a loopback address of its own, and returns when it is ready.
+  static ProcessCluster start(Path folder, int masters, int datanodes, int gateways)
+      throws IOException {
+    var shape = new LocalCluster.Shape(masters, datanodes, gateways, LocalCluster.randomLoopback());
+    return start(LocalCluster.create(new ClusterFolder(folder), shape), _ -> List.of());
+  }
+
+  /// Starts one that was made, and perhaps edited, before.
+  static ProcessCluster start(LocalCluster layout, Function<String, List<String>> prefix)
+      throws IOException {
+    var cluster =
+        new ProcessCluster(
+            layout, prefix, Files.createDirectories(layout.folder().path().resolve("output")));
+    try {
+      layout.nodes().forEach(node -> cluster.start(node.id()));
+      cluster.awaitReady();
+      return cluster;
+    } catch (IOException | RuntimeException | AssertionError e) {
+      cluster.close();
+      throw e;
+    }
+  }
+
+  LocalCluster layout() {
+    return layout;
+  }
+
+  AdminClient admin() {
+    return admin;
+  }
+
+  /// Starts a node that does not run, and does not wait for it.
+  void start(String node) {
+    var command = new ArrayList<>(prefix.apply(node));
+    command.add(Launcher.path());
+    var process =
+        Tool.of(command)
+            .with("JAVA_HOME", System.getProperty("java.home"))
+            .with(Launcher.OPTIONS_VARIABLE, OPTIONS)
+            .start(layout.arguments(layout.node(node)).toArray());
+    assertThat(running.put(node, process)).as("the earlier process of " + node).isNull();
+  }
+
+  /// Waits until the leader counts every node as up; fails with their logs if one ends.
+  void awaitReady() throws IOException {
+    try {
+      layout.awaitReady(
+          Timeouts.HANG, () -> running.values().stream().allMatch(ProcessCluster::isAlive));
+    } catch (StorageException.Failed e) {
+      throw new AssertionError(e.getMessage() + "\n" + logs(), e);
+    }
+  }
+
+  /// `kill -9`; returns when the process is gone.
+  void kill(String node) {
+    try (var process = Objects.requireNonNull(running.remove(node), node + " does not run")) {
+      process.kill();
+      Files.writeString(
+          logs.resolve(node + ".log"),
+          process.output() + "-- ended\n",
+          StandardOpenOption.CREATE,
+          StandardOpenOption.APPEND);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /// `kill -9` of all at one instant.
+  void kill(List<String> nodes) {
+    signal(nodes, "KILL");
+    nodes.forEach(this::kill);
+  }
+
+  /// SIGTERM; returns its exit code.
+  int stop(String node) {
+    signal(node, "TERM");
+    int exitCode = process(node).awaitEnd();
+    kill(node);
+    return exitCode;
+  }
+
+  /// Sends a signal such as `STOP` or `CONT`.
+  void signal(String node, String name) {
+    signal(List.of(node), name);
+  }
+
+  void signal(List<String> nodes, String name) {
+    var pids = nodes.stream().map(node -> process(node).pid());
+    Tool.of(List.of("kill", "-" + name)).run(pids.toArray()).expectSuccess();
+  }
+
+  /// Fails with the end of its log if a process has ended by itself.
+  void assertAllRun() {
+    running.forEach((node, process) ->
+        assertThat(isAlive(process)).as(() -> node + " has ended:\n" + tail(process)).isTrue());
+  }
+
+  Tool.Background process(String node) {
+    return Objects.requireNonNull(running.get(node), node + " does not run");
+  }
+
+  /// Asks the leader, for as long as it takes to have one.
+  <R extends Record> R call(AdminRequest<R> request) throws IOException {
+    return admin.call(request, Duration.ofSeconds(15), Timeouts.HANG);
+  }
+
+  String leader() throws IOException {
+    return call(new AdminRequest.Status(false)).masters().self();
+  }
+
+  /// Makes a thin volume, and returns its uuid.
+  String createVolume(String name, long sizeBytes, int replicas) throws IOException {
+    var uuid = UUID.randomUUID().toString();
+    var options = new VolumeChange.Options(replicas, 1, false, null, false);
+    call(
+        new AdminRequest.Submit(
+            uuid, new VolumeChange.Create(uuid, name, sizeBytes, options, new TreeSet<>())));
+    return uuid;
+  }
+
+  Path nbdSocket(String gateway) {
+    return Objects.requireNonNull(layout.nbdSockets().get(gateway));
+  }
+
+  /// Runs a command, such as `volume list`, on the cluster, in the test's own process.
+  Tool.Result run(Object... words) {
+    var all = new ArrayList<Object>(List.of(words));
+    all.addAll(List.of("--dir", layout.folder().path()));
+    return WholeCommand.run(all.toArray());
+  }
+
+  /// What the nodes that run have logged since their start.
+  String logs() {
+    var logs = new StringBuilder();
+    new TreeMap<>(running)
+        .forEach((node, process) -> logs.append("--- " + node + "\n" + process.output()));
+    return logs.toString();
+  }
+
+  @Override
+  public void close() {
+    List.copyOf(running.keySet()).forEach(this::kill);
+    admin.close();
+  }
+
+  private static String tail(Tool.Background process) {
+    var lines = process.output().lines().toList();
+    return String.join("\n", lines.subList(Math.max(0, lines.size() - LOG_LINES), lines.size()));
+  }
+
+  private static boolean isAlive(Tool.Background process) {
+    return ProcessHandle.of(process.pid()).isPresent();
+  }
+}

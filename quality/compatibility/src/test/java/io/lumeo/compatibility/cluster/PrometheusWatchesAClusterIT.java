@@ -1,0 +1,251 @@
+package io.lumeo.compatibility.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.icegreen.greenmail.util.GreenMail;
+import com.icegreen.greenmail.util.GreenMailUtil;
+import com.icegreen.greenmail.util.ServerSetup;
+import com.sun.net.httpserver.HttpServer;
+import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.common.json.Records;
+import io.lumeo.compatibility.WebProgram;
+import io.lumeo.testing.InMemory;
+import io.lumeo.testing.Repository;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/// Debian's Prometheus and Alertmanager watch real nodes, with the files that users are given. In
+/// the test's copies only addresses and times differ, and mail goes without TLS.
+@Tag("node")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class PrometheusWatchesAClusterIT {
+  private static final Path GIVEN = Repository.path(Path.of("docs/prometheus"));
+  private static final Path BOARDS = Repository.path(Path.of("docs/grafana"));
+  private static final Path MANUAL = Repository.path(Path.of("docs/manual/cluster-monitoring.md"));
+  private static final String RULES = "lumeofs.rules.yaml";
+  private static final String PROMETHEUS = "lumeofs.prometheus.yaml";
+  private static final String ALERTMANAGER = "lumeofs.alertmanager.yaml";
+
+  private final Deque<AutoCloseable> open = new ArrayDeque<>();
+  private final List<JsonNode> posted = new CopyOnWriteArrayList<>();
+  private Path folder;
+  private InProcessCluster cluster;
+  private GreenMail mail;
+  private WebProgram prometheus;
+
+  @BeforeAll
+  void start(@TempDir(factory = InMemory.class) Path own) throws IOException {
+    folder = own;
+    cluster = own(InProcessCluster.start(folder.resolve("c"), 1, 2, 1));
+    var smtp = new ServerSetup(0, "127.0.0.1", ServerSetup.PROTOCOL_SMTP);
+    smtp.setServerStartupTimeout(Timeouts.HANG.toMillis());
+    mail = new GreenMail(smtp);
+    mail.start();
+    open.push(mail::stop);
+    prometheus = own(prometheus(own(alertmanager(webhook()))));
+  }
+
+  @AfterAll
+  void stop() throws Exception {
+    while (!open.isEmpty()) {
+      open.pop().close();
+    }
+  }
+
+  @Test
+  void theLintersAcceptTheFilesAndEachRuleFiresWhenItShould() throws IOException {
+    var tests = GIVEN.resolve("lumeofs.rules.test.yaml");
+    Tool.named("promtool").run("check", "config", GIVEN.resolve(PROMETHEUS)).expectSuccess();
+    Tool.named("promtool").run("test", "rules", tests).expectSuccess();
+    Tool.named("amtool").run("check-config", GIVEN.resolve(ALERTMANAGER)).expectSuccess();
+
+    var alerts = found("(?<=- alert: )\\w+", GIVEN.resolve(RULES));
+    assertThat(found("(?<=alertname: )\\w+", tests)).hasSameElementsAs(alerts);
+    assertThat(found("(?m)(?<=^\\| `)[A-Z]\\w+", MANUAL)).hasSameElementsAs(alerts);
+  }
+
+  @Test
+  void theDeathAndReturnOfADatanodeArriveByMailAndByWebhook() throws IOException {
+    var address = cluster.layout().node("datanode-2").endpoint();
+    var summary = "Datanode %s is down".formatted(address);
+
+    cluster.stop("datanode-2");
+    await().until(() -> wasPosted(summary, "firing"));
+    await().until(() -> wasMailed(address, "FIRING"));
+
+    posted.clear();
+    cluster.start("datanode-2");
+    await().until(() -> wasPosted(summary, "resolved"));
+    await().until(() -> wasMailed(address, "RESOLVED"));
+  }
+
+  /// A name, a label or a join that does not exist answers nothing, and bad syntax an error.
+  @Test
+  void everyPanelOfTheDashboardsShowsSomething() throws IOException {
+    var questions = new ArrayList<String>();
+    for (var board : boards()) {
+      var json = JsonMapper.shared().readTree(Files.readString(board));
+      json.findValues("expr").forEach(expr -> questions.add(expr.stringValue()));
+      for (var variable : json.at("/templating/list")) {
+        var values = variable.at("/query/query").asString("");
+        if (!values.isEmpty()) {
+          questions.add(
+              values.replaceFirst("label_values\\((.*), (\\w+)\\)", "count by ($2) ($1)"));
+        }
+      }
+    }
+    assertThat(questions).hasSizeGreaterThan(25);
+    for (var question : questions) {
+      var asked = question.replace("$cluster", "production").replace("$node", "datanode-1");
+      await().untilAsserted(() -> assertThat(ask(asked).at("/data/result")).as(asked).isNotEmpty());
+    }
+  }
+
+  @Test
+  void theManualHasWhatNodesExportAndRulesAndDashboardsNameNothingElse() throws IOException {
+    var listed = found("lumeofs_\\w+", MANUAL);
+    var all = "count by (__name__) ({__name__=~\"lumeofs_.*\"})";
+    await()
+        .untilAsserted(
+            () -> assertThat(ask(all).findValuesAsString("__name__")).hasSameElementsAs(listed));
+    for (var file : Stream.concat(boards().stream(), Stream.of(GIVEN.resolve(RULES))).toList()) {
+      assertThat(found("lumeofs_\\w+", file)).isNotEmpty().isSubsetOf(listed);
+    }
+  }
+
+  private boolean wasPosted(String summary, String status) {
+    return posted.stream()
+        .filter(group -> group.path("receiver").asString().equals("lumeofs-team"))
+        .filter(group -> group.at("/groupLabels/cluster").asString("").equals("production"))
+        .flatMap(group -> group.path("alerts").valueStream())
+        .anyMatch(alert ->
+            alert.at("/annotations/summary").asString().equals(summary)
+                && alert.path("status").asString().equals(status));
+  }
+
+  private boolean wasMailed(String address, String status) {
+    var subject = Pattern.compile("Subject: \\[%s.*DataNodeDown production".formatted(status));
+    return Stream.of(mail.getReceivedMessages())
+        .map(GreenMailUtil::getWholeMessage)
+        .anyMatch(letter ->
+            subject.matcher(letter).find()
+                && letter.contains("To: storage@example.org")
+                && letter.replace("=\r\n", "").contains(address));
+  }
+
+  private JsonNode ask(String query) {
+    return JsonMapper.shared()
+        .readTree(prometheus.await("/api/v1/query?query=" + WebProgram.encoded(query), _ -> true));
+  }
+
+  /// Starts one, and returns its port.
+  private int webhook() throws IOException {
+    var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext(
+        "/hooks/lumeofs",
+        exchange -> {
+          try (exchange) {
+            var body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+            posted.add(JsonMapper.shared().readTree(body));
+            exchange.sendResponseHeaders(200, -1);
+          }
+        });
+    server.start();
+    open.push(() -> server.stop(0));
+    return server.getAddress().getPort();
+  }
+
+  private WebProgram alertmanager(int webhookPort) throws IOException {
+    var configuration =
+        given(ALERTMANAGER)
+            .replace("mail.example.org:587", "127.0.0.1:" + mail.getSmtp().getPort())
+            .replace("smtp_require_tls: true", "smtp_require_tls: false")
+            .replace("https://chat.example.org", "http://127.0.0.1:" + webhookPort)
+            .replace(": 10s", ": 1s");
+    int port = WebProgram.freePort();
+    return WebProgram.ready(
+        Tool.named("prometheus-alertmanager")
+            .start(
+                "--config.file=" + Files.writeString(folder.resolve(ALERTMANAGER), configuration),
+                "--storage.path=" + folder.resolve("alertmanager"),
+                "--cluster.listen-address=",
+                "--web.listen-address=127.0.0.1:" + port),
+        port);
+  }
+
+  private WebProgram prometheus(WebProgram alertmanager) throws IOException {
+    Files.writeString(
+        folder.resolve(RULES), given(RULES).replaceAll("(interval|for): (30s|2m)", "$1: 1s"));
+    var configuration =
+        given(PROMETHEUS)
+            .replace("15s", "1s")
+            .replace("localhost:9093", alertmanager.address().getAuthority());
+    for (var role : List.of(Peer.Role.MASTER, Peer.Role.DATANODE, Peer.Role.GATEWAY)) {
+      var targets =
+          cluster.layout().nodes().stream()
+              .filter(node -> node.peer().role() == role)
+              .map(node -> '"' + node.endpoint() + '"')
+              .collect(Collectors.joining(", ", "[", "]"));
+      configuration =
+          configuration.replaceFirst(
+              "(?s)(lumeofs-%s\n.*?targets: )\\[.*?]".formatted(Records.word(role)),
+              "$1" + targets);
+    }
+    int port = WebProgram.freePort();
+    return WebProgram.ready(
+        Tool.named("prometheus")
+            .start(
+                "--config.file=" + Files.writeString(folder.resolve(PROMETHEUS), configuration),
+                "--storage.tsdb.path=" + folder.resolve("data"),
+                "--rules.alert.resend-delay=1s",
+                "--web.listen-address=127.0.0.1:" + port),
+        port);
+  }
+
+  private <T extends AutoCloseable> T own(T part) {
+    open.push(part);
+    return part;
+  }
+
+  private static List<Path> boards() {
+    return List.of(
+        BOARDS.resolve("lumeofs-cluster.json"), BOARDS.resolve("lumeofs-datanodes.json"));
+  }
+
+  private static String given(String file) throws IOException {
+    return Files.readString(GIVEN.resolve(file));
+  }
+
+  private static List<String> found(String pattern, Path file) throws IOException {
+    return Pattern.compile(pattern)
+        .matcher(Files.readString(file))
+        .results()
+        .map(MatchResult::group)
+        .toList();
+  }
+}

@@ -1,0 +1,287 @@
+package io.lumeo.compatibility.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.nbd.client.NbdClient;
+import io.lumeo.testing.Timeouts;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+
+/// NBD clients that read and write the blocks of one volume through all its gateways at once, and
+/// record a [History]. Each keeps to its gateway and connects again and again, so a gateway that
+/// has been replaced is still asked, and one that waits takes over as soon as it may.
+///
+/// A write that was not flushed may be lost, so what the history calls a write is a durable one.
+/// *Shared* blocks are written by all with FUA. Each other block has one owner, who writes several
+/// and then flushes; that is when a gateway has writes to send again. And each gateway has a client
+/// that now and then changes a [LargeRange] of its own, and reads the probes of all.
+final class RegisterClients implements AutoCloseable {
+  static final int BLOCK_BYTES = 4096;
+  static final int EXTENTS = 3;
+
+  /// So many writes may be answered before some moment, and counted after it.
+  private static final int WRITERS = 4;
+
+  /// Those that are written one by one. The probes of the large ranges have the next numbers.
+  private static final int SMALL_BLOCKS = 48;
+
+  /// What a block reads as if it is not what any write has put there.
+  private static final long GARBAGE = -1;
+
+  private static final int SHARED_BLOCKS = 24;
+  private static final int OWNED_BLOCKS = 12;
+  private static final Duration PACE = Duration.ofMillis(60);
+
+  /// Longer than a takeover, so that some reads begin on the old gateway after it.
+  private static final Duration LAZY_PACE = Duration.ofSeconds(8);
+
+  /// About one large write in a round: its TLS costs as much as hundreds of small ones.
+  private static final Duration LARGE_PACE = Duration.ofSeconds(7);
+
+  private interface Step {
+    void on(NbdClient volume, Random random) throws IOException;
+  }
+
+  private final History history;
+  private final String volume;
+  private final AtomicLong values = new AtomicLong();
+  private final AtomicLongArray durableWritesByExtent = new AtomicLongArray(EXTENTS);
+  private final List<LargeRange> ranges;
+  private final List<Thread> threads = new ArrayList<>();
+  private final Set<NbdClient> connections = ConcurrentHashMap.newKeySet();
+  private final List<Throwable> bugs = new CopyOnWriteArrayList<>();
+  private volatile boolean stopping;
+
+  RegisterClients(History history, String volume, List<SocketAddress> gateways, Random random) {
+    this.history = history;
+    this.volume = volume;
+    this.ranges =
+        IntStream.range(0, gateways.size())
+            .mapToObj(at -> new LargeRange(history, SMALL_BLOCKS + at * LargeRange.PROBES, at + 1))
+            .toList();
+    for (int number = 0; number < gateways.size(); number++) {
+      var gateway = gateways.get(number);
+      int owned = SHARED_BLOCKS + number * OWNED_BLOCKS;
+      start(gateway, random, PACE, this::writeShared);
+      start(gateway, random, PACE, this::writeShared);
+      start(gateway, random, PACE.dividedBy(2), this::readShared);
+      start(gateway, random, LAZY_PACE, this::readShared);
+      start(gateway, random, PACE.multipliedBy(2), (client, own) -> useOwned(client, own, owned));
+      var range = ranges.get(number);
+      start(gateway, random, LARGE_PACE, (client, own) -> useLarge(client, own, range));
+    }
+  }
+
+  /// The blocks of the history that lie in an extent.
+  int[] blocksIn(int extent) {
+    return IntStream.range(0, SMALL_BLOCKS + probes())
+        .filter(block -> offset(block) / Geometry.STANDARD.extentBytes() == extent)
+        .toArray();
+  }
+
+  /// Where a block lies. The small ones are in turn in each extent, some side by side, some in
+  /// other data blocks.
+  long offset(int block) {
+    if (block >= SMALL_BLOCKS) {
+      return rangeOf(block).offset(block);
+    }
+    int place = block / EXTENTS;
+    return block % EXTENTS * Geometry.STANDARD.extentBytes()
+        + (1 + place % 4) * (1L << 20)
+        + place / 4 * (long) BLOCK_BYTES;
+  }
+
+  /// The value whose write has left these bytes.
+  static long value(int block, MemorySegment bytes) {
+    long value = bytes.get(ValueLayout.JAVA_LONG_UNALIGNED, 0);
+    return bytes.mismatch(content(block, value)) < 0 ? value : GARBAGE;
+  }
+
+  /// Adds a read to the history whose value is learnt later, as from a snapshot.
+  void readBetween(long invoked, long completed, int block, long value) {
+    if (block >= SMALL_BLOCKS) {
+      rangeOf(block).readBetween(invoked, completed, block, value);
+    } else {
+      history.readBetween(invoked, completed, block, value);
+    }
+  }
+
+  /// Becomes true when a write that was sent after this call is durable.
+  BooleanSupplier writeFromNow() {
+    long before = durableWrites();
+    return () -> durableWrites() > before + WRITERS;
+  }
+
+  /// The same for a write to each extent.
+  BooleanSupplier writeToEachExtentFromNow() {
+    var before = IntStream.range(0, EXTENTS).mapToLong(durableWritesByExtent::get).toArray();
+    return () ->
+        IntStream.range(0, EXTENTS)
+            .allMatch(extent -> durableWritesByExtent.get(extent) > before[extent] + WRITERS);
+  }
+
+  /// The durable writes and zeroings of large ranges.
+  long largeChanges() {
+    return ranges.stream().mapToLong(LargeRange::durableChanges).sum();
+  }
+
+  @Override
+  public void close() throws IOException {
+    stopping = true;
+    threads.forEach(LockSupport::unpark);
+    for (var connection : connections) {
+      connection.close();
+    }
+    assertThat(threads).allSatisfy(thread -> assertThat(thread.join(Timeouts.HANG)).isTrue());
+    assertThat(bugs).isEmpty();
+  }
+
+  private void start(SocketAddress gateway, Random seeds, Duration pace, Step step) {
+    var random = new Random(seeds.nextLong());
+    threads.add(
+        Thread.ofPlatform()
+            .daemon()
+            .uncaughtExceptionHandler((_, bug) -> bugs.add(bug))
+            .start(() -> {
+              while (!stopping) {
+                useConnection(gateway, random, pace, step);
+                pause(random, Duration.ofSeconds(1));
+              }
+            }));
+  }
+
+  private void useConnection(SocketAddress gateway, Random random, Duration pace, Step step) {
+    try (var client = NbdClient.connect(gateway, volume)) {
+      connections.add(client);
+      try {
+        while (!stopping) {
+          step.on(client, random);
+          pause(random, pace);
+        }
+      } finally {
+        connections.remove(client);
+      }
+    } catch (IOException _) {
+      // The gateway is down or has not got the lease. The history has what was under way.
+    }
+  }
+
+  private void writeShared(NbdClient client, Random random) throws IOException {
+    int block = random.nextInt(SHARED_BLOCKS);
+    long value = values.incrementAndGet();
+    var write = history.write(block, value);
+    try {
+      client.writeThrough(offset(block), content(block, value));
+    } catch (IOException e) {
+      write.failed();
+      throw e;
+    }
+    write.wrote();
+    durableWritesByExtent.incrementAndGet(block % EXTENTS);
+  }
+
+  private void readShared(NbdClient client, Random random) throws IOException {
+    int block = random.nextInt(SHARED_BLOCKS);
+    var read = history.read(block);
+    try {
+      read.read(read(client, block));
+    } catch (IOException e) {
+      read.failed();
+      throw e;
+    }
+  }
+
+  /// Reads count only once they are flushed too: they may show an earlier write that was not.
+  private void useOwned(NbdClient client, Random random, int first) throws IOException {
+    var pending = new ArrayList<History.Pending>();
+    var completions = new ArrayList<Runnable>();
+    try {
+      for (int block : random.ints(first, first + OWNED_BLOCKS).distinct().limit(4).toArray()) {
+        if (random.nextBoolean()) {
+          long value = values.incrementAndGet();
+          pending.add(history.write(block, value));
+          client.write(offset(block), content(block, value));
+          completions.add(pending.getLast()::wrote);
+        } else {
+          var read = history.read(block);
+          pending.add(read);
+          long value = read(client, block);
+          completions.add(() -> read.read(value));
+        }
+      }
+      pause(random, PACE.multipliedBy(4));
+      client.flush();
+    } catch (IOException e) {
+      pending.forEach(History.Pending::failed);
+      throw e;
+    }
+    completions.forEach(Runnable::run);
+  }
+
+  /// Reads first, so that it sees what the faults since the last change have left of that.
+  private void useLarge(NbdClient client, Random random, LargeRange own) throws IOException {
+    long invoked = history.now();
+    var seen = new long[probes()];
+    for (int at = 0; at < seen.length; at++) {
+      seen[at] = read(client, SMALL_BLOCKS + at);
+    }
+    client.flush();
+    long completed = history.now();
+    for (int at = 0; at < seen.length; at++) {
+      readBetween(invoked, completed, SMALL_BLOCKS + at, seen[at]);
+    }
+    own.change(client, values.incrementAndGet(), random);
+  }
+
+  private long durableWrites() {
+    return IntStream.range(0, EXTENTS).mapToLong(durableWritesByExtent::get).sum();
+  }
+
+  private int probes() {
+    return ranges.size() * LargeRange.PROBES;
+  }
+
+  private LargeRange rangeOf(int probe) {
+    return ranges.get((probe - SMALL_BLOCKS) / LargeRange.PROBES);
+  }
+
+  private long read(NbdClient client, int block) throws IOException {
+    var bytes = MemorySegment.ofArray(new byte[BLOCK_BYTES]);
+    client.read(offset(block), bytes);
+    return value(block, bytes);
+  }
+
+  /// What a write of this value puts into a block; zeroes for 0.
+  static MemorySegment content(int block, long value) {
+    var bytes = new byte[BLOCK_BYTES];
+    if (value != 0) {
+      new SplittableRandom(value * SMALL_BLOCKS + block).nextBytes(bytes);
+    }
+    var content = MemorySegment.ofArray(bytes);
+    content.set(ValueLayout.JAVA_LONG_UNALIGNED, 0, value);
+    return content;
+  }
+
+  /// Paces the load, which shares two cores with nine processes.
+  private void pause(Random random, Duration atMost) {
+    if (!stopping) {
+      LockSupport.parkNanos(random.nextLong(atMost.toNanos()));
+    }
+  }
+}

@@ -1,0 +1,108 @@
+package io.lumeo.compatibility.cluster;
+
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// A cluster in this process whose first gateway serves S3 over HTTP, and whose second over TLS.
+///
+/// @param certificate of the second, which has signed it itself
+public record S3Cluster(InProcessCluster nodes, Path certificate) implements Closeable {
+  /// An access key.
+  public record Key(String id, String secret) {
+    /// From what `lumeo access-key create` has printed.
+    static Key of(Tool.Result created) {
+      var values =
+          created.expectSuccess().stdout().lines().map(line -> line.split("=", 2)[1]).toList();
+      return new Key(values.getFirst(), values.getLast());
+    }
+  }
+
+  public static S3Cluster start(Path folder) throws IOException {
+    var address = LocalCluster.randomLoopback();
+    var own = new ClusterFolder(folder.resolve("c"));
+    LocalCluster.create(own, new LocalCluster.Shape(1, 1, 2, address)).withS3();
+    var certificate = folder.resolve("s3.pem");
+    var key = folder.resolve("s3.key");
+    Tool.of(
+            List.of(
+                "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+                    .split(" ", -1)))
+        .run(
+            "-subj",
+            "/CN=s3",
+            "-addext",
+            "subjectAltName=IP:" + address,
+            "-out",
+            certificate,
+            "-keyout",
+            key)
+        .expectSuccess();
+    var second = own.path().resolve("configs/gateway-2.json");
+    var settings =
+        "{\"s3_address\": \"%s:10202\", \"s3_certificate\": \"%s\", \"s3_key\": \"%s\","
+            .formatted(address, certificate, key);
+    Files.writeString(second, settings + Files.readString(second).substring(1));
+    var first = own.path().resolve("configs/gateway-1.json");
+    Files.writeString(
+        first, "{\"s3_domain\": \"S3.example.test\"," + Files.readString(first).substring(1));
+    for (var node : List.of("master-1", "gateway-1")) {
+      var file = own.path().resolve("configs/" + node + ".json");
+      Files.writeString(file, "{\"log_dir\": \"../logs\"," + Files.readString(file).substring(1));
+    }
+    return new S3Cluster(InProcessCluster.start(LocalCluster.open(own)), certificate);
+  }
+
+  public String http() {
+    return nodes.layout().s3Urls().getFirst();
+  }
+
+  public String https() {
+    return nodes.layout().s3Urls().getLast();
+  }
+
+  /// What the master or the first gateway has logged, as `master-1.audit`.
+  public String log(String name) throws IOException {
+    return Files.readString(nodes.folder().resolve("logs/" + name + ".jsonl"));
+  }
+
+  public Tool.Result lumeo(String line) {
+    return WholeCommand.run(
+        Stream.concat(Stream.of(line.split(" ", -1)), Stream.of("--dir", nodes.folder()))
+            .toArray());
+  }
+
+  /// @param arguments of `lumeo access-key create`
+  public Key key(String arguments) {
+    return Key.of(lumeo("access-key create " + arguments));
+  }
+
+  /// Where something is that only nightly tests need; it is fetched at the first time.
+  public static Path fetched(String what) {
+    var script = Path.of(System.getProperty("lumeo.root"), "quality/rig/fetch-tools");
+    return Path.of(Tool.of(List.of(script.toString())).run(what).expectSuccess().stdout().strip());
+  }
+
+  /// A program that has a key in its environment.
+  public static Tool client(Key key, String... command) {
+    return Tool.of(List.of(command))
+        .within(Timeouts.LONG_JOB)
+        .with("AWS_ACCESS_KEY_ID", key.id())
+        .with("AWS_SECRET_ACCESS_KEY", key.secret())
+        .with("no_proxy", "*");
+  }
+
+  @Override
+  public void close() throws IOException {
+    nodes.close();
+  }
+}

@@ -1,0 +1,67 @@
+package io.lumeo.compatibility.cluster;
+
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.node.Interceptor;
+import io.lumeo.server.WholeCommand;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// A real cluster in this process with one gateway, and what its tests ask of it.
+final class ServedCluster extends ClusterVolumes {
+  private final InProcessCluster nodes;
+  private final AdminClient admin;
+
+  private ServedCluster(InProcessCluster nodes) throws IOException {
+    this.nodes = nodes;
+    this.admin = AdminClient.open(nodes.credentials());
+  }
+
+  static ServedCluster in(Path folder, int masters) throws IOException {
+    return in(folder, masters, REPLICAS, Interceptor.NONE);
+  }
+
+  static ServedCluster in(Path folder, int masters, int datanodes, Interceptor interceptor)
+      throws IOException {
+    return new ServedCluster(
+        InProcessCluster.start(layOut(folder, masters, datanodes), interceptor));
+  }
+
+  InProcessCluster nodes() {
+    return nodes;
+  }
+
+  @Override
+  AdminClient admin() {
+    return admin;
+  }
+
+  /// Runs a command that must succeed in the end: it gives up while there is an election.
+  String lumeo(String command) {
+    var words = new ArrayList<Object>(List.of(command.split(" ")));
+    words.addAll(List.of("--dir", nodes.folder()));
+    return await().until(() -> WholeCommand.run(words.toArray()), it -> it.exit() == 0).stdout();
+  }
+
+  /// Waits until all nodes are up, and every extent has all its replicas.
+  void awaitWhole() throws IOException {
+    nodes.awaitReady();
+    awaitHealed();
+  }
+
+  @Override
+  public Path socket() {
+    return nodes.nbdSocket(1);
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (nodes) {
+      admin.close();
+    }
+  }
+}

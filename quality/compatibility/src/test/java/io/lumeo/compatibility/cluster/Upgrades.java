@@ -1,0 +1,29 @@
+package io.lumeo.compatibility.cluster;
+
+import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.driver.ClusterDriver;
+import io.lumeo.cluster.driver.RollingUpgrade;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.Timeouts;
+import java.lang.System.Logger.Level;
+import java.time.InstantSource;
+import java.util.Map;
+
+/// What `lumeo cluster upgrade` runs, with a restart of the test's own.
+final class Upgrades {
+  private static final System.Logger LOG = System.getLogger(Upgrades.class.getName());
+
+  private Upgrades() {}
+
+  static RollingUpgrade of(ClusterFolder cluster, RollingUpgrade.Restart restart)
+      throws StorageFailure {
+    var credentials = Map.of("credentials", cluster.credentials().toString());
+    var system =
+        new ClusterDriver().open("cluster", credentials, cluster.path(), InstantSource.system());
+    return ClusterAdministration.of(system)
+        .upgrade(
+            new RollingUpgrade.Settings(
+                restart, Timeouts.HANG, progress -> LOG.log(Level.INFO, progress), () -> false));
+  }
+}

@@ -1,0 +1,123 @@
+package io.lumeo.compatibility.lvm;
+
+import static io.lumeo.storage.content.Inspection.Verdict.FAILED;
+import static io.lumeo.storage.content.Inspection.Verdict.NOT_VERIFIABLE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.Commands;
+import io.lumeo.commands.LocalCommands;
+import io.lumeo.common.Progress;
+import io.lumeo.lvm.DeviceInspection;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.Inspection.Finding;
+import io.lumeo.storage.content.Inspection.Verdict;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// A partitioned disk is looked into by this machine's kernel. Needs root and loop devices.
+@Tag("lvm")
+@Tag("commands")
+class DiskInspectionIT {
+  private static final long SUPERBLOCK = (2 << 20) + 1024;
+
+  @TempDir Path folder;
+
+  /// Some kernels hand out ids of namespaces per processor. There, in one of the two rounds, the
+  /// inspection's is lower than the container's, and a file could not hold it.
+  @Test
+  void itWorksInAMountNamespaceThatIsNotTheHosts() throws Exception {
+    var image = PartitionedDisk.image(folder);
+    var processors = processors();
+    for (var order : List.of(processors, processors.reversed())) {
+      var container =
+          ScriptedCommands.answering(command -> {
+            var words = new ArrayList<>(List.of("taskset", "-c", order.getFirst()));
+            words.addAll(List.of("unshare", "--mount", "taskset", "-c", order.getLast()));
+            assertThat(command.arguments())
+                .as("no file holds a namespace, also where this kernel would allow it")
+                .noneMatch(word -> word.equals("nsenter") || word.startsWith("--mount="));
+            words.addAll(command.arguments());
+            return LocalCommands.direct().run(Command.of(words).within(command.deadline()));
+          });
+      var out = Files.createTempDirectory(folder, "out");
+      PartitionedDisk.expect(inspect(container, image, out), out);
+    }
+    assertThat(folder.resolve("look")).doesNotExist();
+  }
+
+  private static List<String> processors() throws IOException {
+    var status = Files.readString(Path.of("/proc/self/status"));
+    return List.of(status.replaceFirst("(?s).*Cpus_allowed_list:\\s*(\\S+).*", "$1").split("[-,]"));
+  }
+
+  @Test
+  void aDestroyedSuperblockIsDamageAndAnUnknownFeatureIsNot() throws Exception {
+    var image = PartitionedDisk.image(folder);
+    Tool.named("debugfs")
+        .run("-w", "-R", "feature FEATURE_I30", image + "?offset=2097152")
+        .expectSuccess();
+    var tooNew = inspect(LocalCommands.direct(), image, folder);
+    assertThat(tooNew.verdict()).as(tooNew.toString()).isEqualTo(NOT_VERIFIABLE);
+
+    image = PartitionedDisk.image(Files.createDirectory(folder.resolve("another")));
+    try (var file = new RandomAccessFile(image.toFile(), "rw")) {
+      file.seek(SUPERBLOCK);
+      file.write(new byte[1024]);
+    }
+    assertThat(inspect(LocalCommands.direct(), image, folder).with(FAILED))
+        .extracting(Finding::check)
+        .contains("partition 2: check the file system");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          FAILED         | XFS whose      | truncate -s 300M d; mkfs.xfs -q -l size=64m d; zero 0 2048
+          FAILED         | backup GPT     | table gpt; zero 0 2048
+          FAILED         | protective MBR | table gpt; zero 1 40; zero 32700 68
+          FAILED         | at 1 MiB       | table dos; mkfs.ext4 -q -F -E offset=1048576 d 4M; zero 0 1
+          NOT_VERIFIABLE | nothing that   | truncate -s 16M d
+          NOT_VERIFIABLE | nothing that   | seq 1000000 >d
+          NOT_VERIFIABLE | nothing that   | seq 1000 >d
+          NOT_VERIFIABLE | nothing that   | truncate -s 16M d; mkfs.ext4 -q -F -E offset=3149824 d 4M
+          NOT_VERIFIABLE | empty          | truncate -s 16M d; echo label: gpt >t; sfdisk -q --no-tell-kernel d <t
+          """)
+  void aLostSignatureIsDamageAndRawDataIsNot(Verdict verdict, String detail, String making)
+      throws StorageFailure {
+    var script =
+        """
+        cd "$1"; PATH=$PATH:/usr/sbin:/sbin
+        zero() { dd if=/dev/zero of=d seek="$1" count="$2" conv=notrunc; }
+        table() { truncate -s 16M d; echo 1M,4M | sfdisk -q --no-tell-kernel -X "$1" d; }
+        """;
+    Tool.named("sh").run("-ec", script + making, "sh", folder).expectSuccess();
+    var request = new InspectionRequest("", true, List.of(), Map.of(), List.of(), null);
+    var found =
+        new DeviceInspection(new HostCommands(LocalCommands.direct()), folder.resolve("look"))
+            .inspect(folder.resolve("d").toString(), true, request, Progress.none());
+    assertThat(found.findings()).singleElement().asString().contains(verdict.name(), detail);
+  }
+
+  private Inspection inspect(Commands commands, Path image, Path out) throws StorageFailure {
+    return new DeviceInspection(new HostCommands(commands), folder.resolve("look"))
+        .inspect(image.toString(), true, PartitionedDisk.request("", out), Progress.none());
+  }
+}

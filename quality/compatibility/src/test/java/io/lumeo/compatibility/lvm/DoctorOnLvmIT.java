@@ -1,0 +1,321 @@
+package io.lumeo.compatibility.lvm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.alerts.Alert;
+import io.lumeo.alerts.AlertSettings;
+import io.lumeo.alerts.AlertState;
+import io.lumeo.alerts.Evaluator;
+import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.metrics.Observations;
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Commands;
+import io.lumeo.common.Progress;
+import io.lumeo.compatibility.HostShell;
+import io.lumeo.lvm.DriverRules;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.Severity;
+import io.lumeo.reports.doctor.Doctor;
+import io.lumeo.reports.doctor.TextReport;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.health.ChangeRemedies;
+import io.lumeo.testing.Repository;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Every finding of the doctor on real LVM, and what it and the alerts advise there. One guest has
+/// all that can be wrong at once; `sick-host.sh` makes it so.
+@Order(7)
+@Tag("reports")
+@Tag("problem")
+class DoctorOnLvmIT {
+  private static final Path SCRIPT =
+      Repository.path(
+          Path.of("quality/compatibility/src/test/resources/io/lumeo/compatibility/sick-host.sh"));
+
+  /// Their advice is followed: each task of maintenance, and an extension that has to be cut to
+  /// fit.
+  private static final List<ProblemCode> MENDED =
+      List.of(
+          ProblemCode.GROUP_METADATA_DAMAGED,
+          ProblemCode.DEVICE_GROWN,
+          ProblemCode.BACKUP_OUTDATED,
+          ProblemCode.ACTIVATION_SKIPPED,
+          ProblemCode.POOL_DATA_FULL,
+          ProblemCode.POOL_NOT_WATCHED);
+
+  @TempDir Path folder;
+
+  /// Where each is found. A new check fails the test before it has its case.
+  private static String subject(ProblemCode code) {
+    return switch (code) {
+      case POOL_FAILED -> "vg/failed";
+      case POOL_READ_ONLY -> "vg/frozen";
+      case POOL_OUT_OF_SPACE, POOL_OVER_PROVISIONED, NO_METADATA_SPARE -> "vg/out";
+      case POOL_NEEDS_CHECK -> "vg/marked";
+      case TRANSACTION_ID_MISMATCH -> "vg/ahead";
+      case POOL_METADATA_FULL, POOL_NOT_WATCHED, DISCARDS_IGNORED -> "vg/meta";
+      case POOL_METADATA_FILLS_FIRST, METADATA_SNAPSHOT_HELD -> "vg/lopsided";
+      case POOL_INACTIVE -> "vg/asleep";
+      case POOL_DATA_FULL -> "narrow/pool";
+      case POOL_NOT_EXTENDED, SNAPSHOTS_REFUSED -> "tight/pool";
+      case GROUP_CANNOT_EXTEND, GROUP_FULL -> "tight";
+      case DEVICE_MISSING -> "half";
+      case VOLUME_FAILED -> "half/gone";
+      case VOLUME_DEGRADED -> "half/mirrored";
+      case DEVICE_DUPLICATE -> "/dev/loop21";
+      case DEVICE_SHRUNK -> "/dev/loop11";
+      case DEVICE_MISMATCH -> "astray/data";
+      case DEVICE_ORPHANED -> "/dev/loop17";
+      case DEVICE_OFFLINE -> "/dev/sda";
+      case DEVICE_READ_ONLY -> "/dev/loop20";
+      case DEVICE_FILE_DELETED, DEVICE_NOT_ALLOCATABLE -> "/dev/loop9";
+      case DEVICE_GROWN -> "/dev/loop10";
+      case DEVICE_RETURNED -> "/dev/loop23";
+      case DEVICES_FILE_STALE -> "/dev/sdz";
+      case ARRAY_DEGRADED -> "/dev/md0";
+      case PATH_FAILED -> "/dev/mapper/disk-paths";
+      case GROUP_METADATA_DAMAGED -> "/dev/loop13";
+      case GROUP_METADATA_STALE -> "/dev/loop8";
+      case GROUP_METADATA_FULL -> "wordy";
+      case GROUP_NAME_TOO_LONG -> "0".repeat(90);
+      case GROUP_NAME_DUPLICATE -> "twin";
+      case GROUP_NOT_USABLE -> "away";
+      case MOVE_UNFINISHED -> "moving";
+      case MERGE_FAILED -> "worn/snap";
+      case MERGE_WAITING -> "vg/merging";
+      case SNAPSHOT_INVALID -> "vg/lost";
+      case SNAPSHOT_FULL -> "vg/filling";
+      case SNAPSHOT_OLD, SNAPSHOT_NOT_EXTENDED -> "vg/old";
+      case SNAPSHOT_FROM_THE_FUTURE, CLASSIC_SNAPSHOT_OF_THIN -> "vg/early";
+      case TOO_MANY_CLASSIC_SNAPSHOTS -> "vg/origin";
+      case FILE_SYSTEM_FULL -> "vg/full";
+      case FILE_SYSTEM_BEHIND -> "vg/behind";
+      case EXTENSION_BLOCKED, AMBIGUOUS_AT_BOOT -> "vg/blocked";
+      case VOLUME_SUSPENDED -> "vg/stuck";
+      case ACTIVATION_SKIPPED -> "vg/skipped";
+      case SIGNATURES_AMBIGUOUS -> "vg/twofold";
+      case MOUNTED_READ_ONLY -> "vg/viewed";
+      case TRASH_EXPIRED -> "vg/lumeo-trash-gone";
+      case INSPECTION_LEFT -> "vg/inspected";
+      case REPAIR_COPY_KEPT -> "vg/asleep_meta0";
+      case BACKUP_OUTDATED -> "astray";
+      case ARCHIVE_CROWDED -> "/run/lvm-system/archive";
+      case MONITOR_NOT_RUNNING, BACKUPS_OFF, TOOL_WARNING -> "guest";
+      default -> throw new AssertionError("the sick host has no case of " + code);
+    };
+  }
+
+  @Test
+  void everyTroubleIsFoundAndEveryAdvisedCommandIsAccepted() throws IOException, StorageFailure {
+    try (var guest = LvmGuest.boot(folder, 300)) {
+      makeSick(guest);
+      var unchanged = remembering(guest.rig.commands());
+      var system = LvmGuest.system(unchanged, folder, DriverRules.defaults().reservePercent());
+      var diagnosis = system.diagnose(seen -> new Advisor(seen, system::preview, List.of()));
+      var advisor = new Advisor(diagnosis.inventory(), system::preview, List.of());
+      var findings = Doctor.examine(diagnosis, advisor, Rules.defaults()).findings();
+      var now = diagnosis.inventory().takenAt();
+      var alerts =
+          Evaluator.evaluate(
+                  AlertState.empty(),
+                  Observations.of(diagnosis.inventory(), List.of(), now),
+                  _ -> Optional.of(advisor),
+                  AlertSettings.defaults(),
+                  now)
+              .state()
+              .alerts();
+      var advice =
+          Stream.concat(
+                  findings.stream().map(Problem::remedies), alerts.stream().map(Alert::remedies))
+              .flatMap(List::stream)
+              .distinct()
+              .toList();
+
+      theGuardsHold(findings, alerts);
+      assertThat(findings)
+          .flatExtracting(TextReport::headline, TextReport::consequence)
+          .as("commands that were not planned")
+          .noneMatch(text -> text.toString().contains("`"));
+      everyChangeIsPlannedAsTyped(new HostShell(guest.rig, folder).through(unchanged), advice);
+      mend(guest, findings);
+
+      var all = new ArrayList<>(findings);
+      all.addAll(withOtherSettings(guest));
+      assertThat(ProblemCode.alerts())
+          .filteredOn(
+              code -> code.compareTo(ProblemCode.TOOL_WARNING) <= 0 || Rules.of(code).isChecked())
+          .filteredOn(code ->
+              !EnumSet.range(ProblemCode.NO_MAJORITY, ProblemCode.VOLUME_UNUSED).contains(code))
+          .filteredOn(code -> find(all, code, subject(code)).isEmpty())
+          .as("not found")
+          .isEmpty();
+      assertThat(findings)
+          .filteredOn(finding ->
+              finding.code() == ProblemCode.TOOL_WARNING && finding.severity() != Severity.INFO)
+          .as("all else that LVM warns of is understood")
+          .allMatch(
+              finding -> TextReport.headline(finding).contains("segment type does not match"));
+    }
+  }
+
+  private static void makeSick(LvmGuest guest) {
+    guest.rig.loadDrivers(
+        "block/loop",
+        "md/md-mod",
+        "md/raid1",
+        "md/dm-log",
+        "md/dm-region-hash",
+        "md/dm-mirror",
+        "md/dm-flakey",
+        "scsi/scsi_common",
+        "scsi/scsi_mod",
+        "scsi/sd_mod",
+        "scsi/scsi_debug",
+        "md/dm-multipath",
+        "md/dm-round-robin");
+    // In parts, as one command has only so much time on a busy machine.
+    for (var part : List.of("pools", "volumes", "groups", "stacks", "damage")) {
+      guest.rig.run("sh", SCRIPT, part).expectSuccess();
+    }
+    guest.fillMetadata("meta", 370);
+    guest.fillMetadata("lopsided", 200);
+  }
+
+  /// While nothing changes, the guest is asked each question once.
+  private static Commands remembering(Commands guest) {
+    var answers = new HashMap<List<String>, CommandResult>();
+    return new Commands() {
+      @Override
+      public String host() {
+        return guest.host();
+      }
+
+      @Override
+      public synchronized CommandResult run(Command command)
+          throws CommandFailure, InterruptedException {
+        var answer = answers.get(command.arguments());
+        if (answer == null) {
+          answer = guest.run(command.within(Duration.ofMinutes(3)));
+          answers.put(command.arguments(), answer);
+        }
+        return answer;
+      }
+    };
+  }
+
+  private static void theGuardsHold(List<Problem> findings, List<Alert> alerts) {
+    isRefused(advice(findings, ProblemCode.FILE_SYSTEM_BEHIND, "vg/machine"), "is in use");
+    isRefused(
+        advice(findings, ProblemCode.FILE_SYSTEM_FULL, "vg/blocked"), "has classic snapshots");
+    isRefused(advice(alerts, "FileSystemFull", "vg/blocked"), "has classic snapshots");
+    isRefused(advice(findings, ProblemCode.BACKUP_OUTDATED, "copied"), "same physical volume");
+    // The orphaned device looks free.
+    isRefused(advice(findings, ProblemCode.GROUP_FULL, "tight"), "Attach a blank disk");
+    assertThat(find(findings, ProblemCode.VOLUME_FAILED, "worn/origin").map(TextReport::headline))
+        .contains("the merge into worn/origin has failed");
+    assertThat(find(findings, ProblemCode.SNAPSHOT_INVALID, "worn/snap")).isEmpty();
+    assertThat(alerts)
+        .filteredOn(alert -> alert.object().equals("vg/lost"))
+        .flatExtracting(Alert::remedies)
+        .extracting(Remedy::text)
+        .containsOnly("lumeo snapshot delete vg/lost --keep-for 0s");
+    assertThat(advice(alerts, "PoolDataFull", "narrow/pool"))
+        .isEqualTo(advice(findings, ProblemCode.POOL_DATA_FULL, "narrow/pool"))
+        .extracting(Remedy::text)
+        .containsExactly("lumeo pool extend narrow/pool --data 25M");
+  }
+
+  private static void isRefused(List<Remedy> advice, String reason) {
+    assertThat(advice)
+        .allMatch(step -> step.kind() == Remedy.Kind.MANUAL)
+        .anyMatch(step -> step.text().contains(reason));
+  }
+
+  private static void everyChangeIsPlannedAsTyped(HostShell shell, List<Remedy> advice) {
+    for (var step : advice) {
+      switch (step.kind()) {
+        case CHANGE -> {
+          assertThat(step.text()).startsWith("lumeo ");
+          shell.run(step.text() + " --dry-run", "advice");
+        }
+        case LOOK ->
+            assertThat(step.text())
+                .matches(
+                    "(lvs|vgs|pvs|lsblk|dmesg|cat|findmnt|pgrep|journalctl|timedatectl|systemctl status|df|losetup --list|wipefs --no-act|dmsetup (status|info)|lumeo plan list)( .*)?");
+        case MANUAL -> assertThat(step.text()).matches("[A-Z].*(\\.|: lumeo .*)");
+      }
+    }
+  }
+
+  private static void mend(LvmGuest guest, List<Problem> findings) throws StorageFailure {
+    guest.shell(
+        """
+        dmsetup resume vg-stuck
+        dmsetup message vg-ahead-tpool 0 set_transaction_id 7 1
+        rmdir /run/lvm-system/backup/astray
+        """);
+    guest.system.outline();
+    for (var code : MENDED) {
+      var change =
+          Objects.requireNonNull(
+              ChangeRemedies.change(advice(findings, code, subject(code)).getFirst()));
+      guest.system.apply(guest.system.planFromLastLook(change), Progress.none());
+    }
+    var left = guest.examine().findings();
+    assertThat(MENDED)
+        .filteredOn(code -> find(left, code, subject(code)).isPresent())
+        .as("not mended")
+        .isEmpty();
+  }
+
+  /// What cannot be so at the same time as the rest. The devices file hides all groups but one.
+  private static List<Problem> withOtherSettings(LvmGuest guest) throws StorageFailure {
+    guest.shell(
+        """
+        cd /run/lvm-system
+        echo 'devices { use_devicesfile=1 }' >lvmlocal.conf
+        mkdir -p devices
+        lvm lvmdevices --adddev /dev/loop0
+        echo 'IDTYPE=sys_wwid IDNAME=naa.1 DEVNAME=/dev/sdz PVID=%s' >>devices/system.devices
+        """,
+        "a".repeat(32));
+    return guest.examine().findings();
+  }
+
+  private static Optional<Problem> find(List<Problem> findings, ProblemCode code, String subject) {
+    return findings.stream()
+        .filter(finding -> finding.code() == code && finding.subject().equals(subject))
+        .findFirst();
+  }
+
+  private static List<Remedy> advice(List<Problem> findings, ProblemCode code, String subject) {
+    return find(findings, code, subject)
+        .orElseThrow(() -> new AssertionError("no %s of %s".formatted(code, subject)))
+        .remedies();
+  }
+
+  private static List<Remedy> advice(List<Alert> alerts, String rule, String object) {
+    return alerts.stream()
+        .filter(alert -> alert.rule().equals(rule) && alert.object().equals(object))
+        .flatMap(alert -> alert.remedies().stream())
+        .toList();
+  }
+}

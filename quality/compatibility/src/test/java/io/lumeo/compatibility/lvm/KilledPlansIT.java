@@ -1,0 +1,144 @@
+package io.lumeo.compatibility.lvm;
+
+import static io.lumeo.compatibility.lvm.LvmGuest.MIB;
+import static io.lumeo.compatibility.lvm.LvmGuest.none;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.common.Progress;
+import io.lumeo.compatibility.KilledProcess;
+import io.lumeo.compatibility.KilledProcess.Moment;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Change.WithFileSystem;
+import io.lumeo.storage.plan.Outcome.Result;
+import io.lumeo.storage.plan.UnfinishedPlan;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A process that changes real LVM is killed in the middle of its plan. The next one finds the
+/// plan, knows how far it had come, and finishes it or takes it back.
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("model")
+@Tag("lvm")
+class KilledPlansIT {
+  private static final String KEY = "/run/cryptsetup-keys.d/secret.key";
+  private static final String UNLOCKED = "/dev/mapper/vg-secret-crypt";
+
+  private LvmGuest guest;
+
+  @BeforeAll
+  void boot(@TempDir Path folder) throws Exception {
+    guest = LvmGuest.boot(folder, 900);
+    guest.shell(
+        """
+        lvcreate -q -y -L 40M -n ext vg
+        lvcreate -q -y -L 304M -n xfs vg
+        lvcreate -q -y -L 20M -n mine --addtag lumeo.managed vg
+        """);
+    guest.mountNew("ext4", "ext");
+    guest.mountNew("xfs", "xfs");
+  }
+
+  @AfterAll
+  void powerOff() {
+    guest.close();
+  }
+
+  @Test
+  void killedBeforeAnythingWasDoneNothingIs() throws Exception {
+    long size = guest.mib("ext");
+    var plan = killed(grow("ext", size + 40), Moment.BEFORE, "lvm lvextend");
+    assertThat(plan.stepsDone()).isEqualTo(2);
+    assertThat(finish(plan)).isEqualTo(Result.UNDONE);
+    assertThat(guest.mib("ext")).isEqualTo(size);
+  }
+
+  @Test
+  void killedWhileTheVolumeGrowsItsFileSystemFollows() throws Exception {
+    var plan = killed(grow("ext", 100), Moment.AFTER, "lvm lvextend");
+    assertThat(guest.mib("ext")).isEqualTo(100);
+    assertThat(finish(plan)).isEqualTo(Result.DONE);
+    assertThat(guest.output("dumpe2fs -h /dev/vg/ext | grep '^Block count'")).endsWith("102400");
+  }
+
+  @Test
+  void killedBeforeTheFileSystemGrowsItDoesSoLater() throws Exception {
+    var plan = killed(grow("xfs", 400), Moment.BEFORE, "xfs_growfs /");
+    assertThat(finish(plan)).isEqualTo(Result.DONE);
+    assertThat(guest.output("xfs_info /mnt/xfs | grep '^data'")).contains("blocks=102400");
+  }
+
+  @Test
+  void killedOnTheWayToTheTrashAVolumeComesBack() throws Exception {
+    var mine = guest.uuid("mine");
+    var plan = killed(new Change.Trash(mine, Duration.ofDays(1)), Moment.AFTER, "lvm lvrename");
+    assertThat(guest.system.undo(plan, Progress.none()).result()).isEqualTo(Result.UNDONE);
+    assertThat(guest.uuid("mine")).isEqualTo(mine);
+    assertThat(guest.output("lvs --noheadings -o lv_tags vg/mine")).isEqualTo("lumeo.managed");
+  }
+
+  /// An encrypted volume that is written to grows, is snapshotted, and the snapshot looked into.
+  /// Whatever it is that a kill comes between.
+  @Test
+  void killedWhileItEncryptsOrGrowsWhatIsEncryptedNothingIsLost() throws Exception {
+    guest.rig.loadEncryption();
+    guest.shell("mkdir -m 700 /run/cryptsetup-keys.d; head -c 64 /dev/urandom >%s", KEY);
+    var create = new Change.CreateVolume(guest.group(), "secret", 56 * MIB, none(), KEY);
+    assertThat(finish(killed(create, Moment.BEFORE, "cryptsetup luksFormat")))
+        .isEqualTo(Result.DONE);
+    guest.shell("mkfs.ext4 -q %1$s; mkdir /mnt/secret; mount %1$s /mnt/secret", UNLOCKED);
+    guest.startWriting("secret");
+
+    assertThat(finish(killed(grow("secret", 100), Moment.BEFORE, "cryptsetup resize")))
+        .isEqualTo(Result.DONE);
+    assertThat(guest.output("dumpe2fs -h %s | grep '^Block count'", UNLOCKED)).endsWith("86016");
+    assertThat(guest.volume("secret").fileSystem().mountPoint()).isEqualTo("/mnt/secret");
+
+    var half = new Change.StoreSize.OfOrigin(50);
+    guest.apply(new Change.CreateSnapshot(guest.uuid("secret"), "night", half, true, true, none()));
+    var request =
+        new InspectionRequest(
+            guest.uuid("night"), true, List.of("lost+found"), Map.of(), List.of(), null);
+    KilledProcess.inspect(guest, guest.uuid("night"), Moment.BEFORE, "e2fsck");
+    assertThat(guest.output("ls /dev/mapper")).contains("lumeo-verify-");
+    assertThat(guest.system.unfinished()).isEmpty();
+    assertThat(guest.output("ls /dev/mapper")).doesNotContain("lumeo-verify-");
+    assertThat(guest.system.inspect(request, Progress.none()).passed()).isTrue();
+    guest.expectWritten("secret");
+
+    guest.shell("umount /mnt/secret");
+    var secret = guest.uuid("secret");
+    assertThat(guest.apply(new Change.Lock(secret)).result()).isEqualTo(Result.DONE);
+    assertThat(guest.volume("secret").fileSystem().isLocked()).isTrue();
+    assertThat(guest.apply(new Change.Unlock(secret, null)).result()).isEqualTo(Result.DONE);
+    guest.shell("e2fsck -fn %s", UNLOCKED);
+  }
+
+  private Change grow(String name, long mib) {
+    return new Change.ExtendVolume(guest.uuid(name), mib * MIB, WithFileSystem.GROW);
+  }
+
+  /// What the next process finds.
+  private UnfinishedPlan killed(Change change, Moment moment, String command) throws Exception {
+    KilledProcess.apply(guest, change, moment, command);
+    var unfinished = guest.system.unfinished();
+    assertThat(unfinished).hasSize(1);
+    assertThat(unfinished.getFirst().plan().change()).isEqualTo(change);
+    return unfinished.getFirst();
+  }
+
+  private Result finish(UnfinishedPlan plan) throws StorageFailure {
+    var result = guest.system.finish(plan, Progress.none()).result();
+    assertThat(guest.system.unfinished()).isEmpty();
+    return result;
+  }
+}

@@ -1,0 +1,309 @@
+package io.lumeo.compatibility.lvm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.alerts.Rules;
+import io.lumeo.block.FileDevice;
+import io.lumeo.commands.Commands;
+import io.lumeo.common.Progress;
+import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.LvmSystem;
+import io.lumeo.reports.doctor.Doctor;
+import io.lumeo.reports.doctor.Examination;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Advisor;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Outcome;
+import io.lumeo.testing.Tool;
+import io.lumeo.testing.rig.KernelRig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
+/// A guest with one volume group `vg` on its first disk, looked after by an [LvmSystem] as a host
+/// would be, and programs in it that go on writing meanwhile.
+public final class LvmGuest implements AutoCloseable {
+  public static final long MIB = 1 << 20;
+
+  public final KernelRig rig;
+  private final Path folder;
+  private final Commands commands;
+
+  /// What each script begins with.
+  private String prelude = "";
+
+  public LvmSystem system;
+  private int writers;
+
+  private LvmGuest(KernelRig rig, Path folder, Commands commands) {
+    this.rig = rig;
+    this.folder = folder;
+    this.commands = commands;
+    this.system = system(commands, folder, 0);
+  }
+
+  /// @param diskMib the sizes of the disks; only the first is in the group
+  public static LvmGuest boot(Path folder, long... diskMib) throws IOException {
+    return boot(folder, KernelRig::commands, diskMib);
+  }
+
+  /// A guest that is looked after with other programs than its own.
+  static LvmGuest boot(Path folder, Function<KernelRig, Commands> commands, long... diskMib)
+      throws IOException {
+    return boot(folder, KernelRig::boot, commands, diskMib);
+  }
+
+  /// A guest with Debian 12's own kernel.
+  static LvmGuest bootDebian12(Path folder, long... diskMib) throws IOException {
+    return boot(folder, KernelRig::bootDebian12, KernelRig::commands, diskMib);
+  }
+
+  private static LvmGuest boot(
+      Path folder,
+      Function<List<Path>, KernelRig> kernel,
+      Function<KernelRig, Commands> commands,
+      long... diskMib)
+      throws IOException {
+    var disks = new ArrayList<Path>();
+    for (var size : diskMib) {
+      var disk = folder.resolve("disk" + disks.size());
+      FileDevice.create(disk, size * MIB).close();
+      disks.add(disk);
+    }
+    Files.writeString(folder.resolve("writer.pl"), WRITER);
+    var rig = kernel.apply(disks);
+    rig.shell("pvcreate -q %1$s; vgcreate -q vg %1$s".formatted(rig.disk(0))).expectSuccess();
+    return new LvmGuest(rig, folder, commands.apply(rig));
+  }
+
+  /// Has scripts, and whoever looks after it, use the LVM of that folder.
+  LvmGuest withLvmOf(Path programs) {
+    prelude =
+        """
+        for c in vgcreate vgchange vgcfgbackup vgcfgrestore vgs pvs lvcreate lvextend lvreduce lvremove \\
+          lvchange lvconvert lvs; do
+          eval "$c() { %s/lvm $c \\"\\$@\\"; }"
+        done
+        """
+            .formatted(programs);
+    system = system(rig.commands(programs), folder, 0);
+    return this;
+  }
+
+  /// Where its disks, and the state of whoever looks after it, are.
+  public Path folder() {
+    return folder;
+  }
+
+  public static LvmSystem system(Commands commands, Path folder, int reservePercent) {
+    return new LvmSystem(
+        "guest",
+        commands,
+        folder.resolve("state"),
+        new DriverRules(reservePercent, backups(folder), 50, 30, Path.of("/run/lumeo/inspect")),
+        InstantSource.system(),
+        new Random());
+  }
+
+  /// Another process that looks after the same host, with its commands changed so.
+  LvmSystem another(UnaryOperator<Commands> changed) {
+    return system(changed.apply(commands), folder, 0);
+  }
+
+  /// Another process that looks after the same host and keeps so much of each group free.
+  LvmSystem keeping(int reservePercent) {
+    return system(commands, folder, reservePercent);
+  }
+
+  private static Path backups(Path folder) {
+    return folder.resolve("vgcfg");
+  }
+
+  /// The names of the backups of the group's metadata, the oldest first.
+  List<String> backups() throws IOException {
+    try (var files = Files.list(backups(folder))) {
+      return files.map(file -> file.getFileName().toString()).sorted().toList();
+    }
+  }
+
+  @SuppressWarnings("AnnotateFormatMethod") // only tests give it scripts
+  public void shell(String script, Object... words) {
+    byHand(script, words).expectSuccess();
+  }
+
+  @SuppressWarnings("AnnotateFormatMethod") // only tests give it scripts
+  public String output(String script, Object... words) {
+    return byHand(script, words).expectSuccess().stdout().strip();
+  }
+
+  /// Runs a script that may fail, as somebody would by hand.
+  @SuppressWarnings("AnnotateFormatMethod") // only tests give it scripts
+  Tool.Result byHand(String script, Object... words) {
+    return rig.shell(prelude + script.formatted(words));
+  }
+
+  /// What the doctor says of it now.
+  Examination examine() throws StorageFailure {
+    var diagnosis = system.diagnose(seen -> new Advisor(seen, system::preview, List.of()));
+    var advisor = new Advisor(diagnosis.inventory(), system::preview, List.of());
+    return Doctor.examine(diagnosis, advisor, Rules.defaults());
+  }
+
+  public Outcome apply(Change change) throws StorageFailure {
+    return system.apply(system.plan(change), Progress.none());
+  }
+
+  Volume volume(String name) throws StorageFailure {
+    return system
+        .inventory()
+        .volume("vg/" + name)
+        .orElseThrow(() -> new AssertionError("no volume vg/" + name));
+  }
+
+  private GroupOnDisk onDisk() {
+    return GroupOnDisk.read(folder.resolve("disk0"));
+  }
+
+  public String uuid(String name) {
+    return onDisk().uuid(name);
+  }
+
+  String group() {
+    return onDisk().uuid();
+  }
+
+  long mib(String name) {
+    return onDisk().mib(name);
+  }
+
+  /// Blocks of a pool's metadata that are in use.
+  long metadataBlocks(String pool) {
+    var status = output("dmsetup status vg-%s-tpool", pool).split(" ", -1);
+    return Long.parseLong(status[4].split("/", -1)[0]);
+  }
+
+  /// Makes thin devices that LVM does not know of until so many blocks of the pool's metadata are
+  /// in use. `dmsetup` would do it too, in a minute.
+  void fillMetadata(String pool, long blocks) {
+    for (long used = metadataBlocks(pool); used < blocks; used = metadataBlocks(pool)) {
+      createThinDevices(pool, 10_000 + used, 10_000 + blocks - 1).expectSuccess();
+    }
+  }
+
+  /// Fills a pool's metadata until the kernel makes the pool read-only.
+  void exhaustMetadata(String pool) {
+    assertThat(createThinDevices(pool, 20_000, 30_000).exit()).isNotZero();
+    assertThat(output("dmsetup status vg-%s-tpool", pool)).contains(" ro ");
+  }
+
+  private Tool.Result createThinDevices(String pool, long firstId, long lastId) {
+    return rig.run(
+        "perl",
+        "-e",
+        """
+        my ($pool, $from, $to) = @ARGV;
+        open(my $control, "+<", "/dev/mapper/control") or die $!;
+        for my $id ($from .. $to) {
+          my $message = pack("x312 x8 a*", "create_thin $id\\0");
+          # struct dm_ioctl of linux/dm-ioctl.h and its number DM_TARGET_MSG
+          substr($message, 0, 176) =
+            pack("L3 L2 L l L3 Q a128", 4, 0, 0, length($message), 312, (0) x 5, 0, $pool);
+          ioctl($control, 0xC138FD0E, $message) or die "create_thin $id: $!";
+        }
+        """,
+        "vg-" + pool + "-tpool",
+        firstId,
+        lastId);
+  }
+
+  /// Makes a file system on `/dev/vg/NAME` and mounts it at `/mnt/NAME`.
+  public void mountNew(String type, String name) {
+    shell("mkfs.%1$s -q /dev/vg/%2$s; mkdir -p /mnt/%2$s", type, name);
+    mount(name);
+  }
+
+  public void mount(String name) {
+    shell("mount /dev/vg/%1$s /mnt/%1$s", name);
+  }
+
+  /// Writes a file again and again and, when it is told to stop, once more; then it reads all that
+  /// is there of them.
+  private static final String WRITER =
+      """
+      use strict;
+      use Fcntl;
+      my ($folder, $stop) = @ARGV;
+      my @written;
+
+      sub content { return sprintf("%-63s\\n", "$folder $_[0]") x 2048 }
+
+      sub put {
+        my ($number) = @_;
+        my $file = "$folder/file" . $number % 12;
+        my $content = content($number);
+        sysopen(my $out, $file, O_WRONLY | O_CREAT | O_TRUNC | O_SYNC) or die "$file: $!\\n";
+        syswrite($out, $content) == length($content) or die "$file: $!\\n";
+        close($out) or die "$file: $!\\n";
+        $written[$number % 12] = $number;
+      }
+
+      my $number = 0;
+      until (-e $stop) { put(++$number); sleep 1 }
+      put(++$number);
+      for my $i (grep { $written[$_] } 0 .. $#written) {
+        open(my $in, "<", "$folder/file$i") or die "$folder/file$i: $!\\n";
+        local $/;
+        <$in> eq content($written[$i]) or die "$folder/file$i is not as it was written\\n";
+      }
+      """;
+
+  /// Begins to write files at `/mnt/NAME` one after the other, each on the disk before the next is
+  /// begun, until [#expectWritten]. It is one process that rests between them: the guest has one
+  /// processor, and whoever changes its storage needs that.
+  public void startWriting(String name) {
+    writers++;
+    shell(
+        """
+        rm -f /run/stop-%1$s /run/ended-%1$s
+        (
+          perl %2$s /mnt/%1$s /run/stop-%1$s && echo well >/run/ended-%1$s || echo badly >/run/ended-%1$s
+        ) >/run/writer-%1$s 2>&1 &
+        """,
+        name, folder.resolve("writer.pl"));
+  }
+
+  /// Ends these writers, none of which may have met an error. Each has written once more since, and
+  /// read all it wrote.
+  public void expectWritten(String... names) {
+    shell(
+        """
+        for name in %1$s; do touch /run/stop-$name; done
+        for name in %1$s; do
+          until [ -s /run/ended-$name ]; do sleep 0.2; done
+          cat /run/writer-$name >&2
+          grep -q well /run/ended-$name
+        done
+        """,
+        String.join(" ", names));
+    writers -= names.length;
+  }
+
+  public static SortedSet<String> none() {
+    return new TreeSet<>();
+  }
+
+  @Override
+  public void close() {
+    assertThat(writers).as("writers that nobody has asked").isGreaterThanOrEqualTo(0);
+    rig.close();
+  }
+}

@@ -1,0 +1,69 @@
+package io.lumeo.compatibility.lvm;
+
+import static io.lumeo.storage.content.Inspection.Verdict.FAILED;
+import static io.lumeo.storage.content.Inspection.Verdict.NOT_VERIFIABLE;
+import static io.lumeo.storage.content.Inspection.Verdict.PASSED;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.lumeo.storage.content.Inspection;
+import io.lumeo.storage.content.Inspection.Finding;
+import io.lumeo.storage.content.InspectionRequest;
+import io.lumeo.testing.Tool;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/// The disk of a virtual machine in 16 MiB: a GPT with a boot loader, a root file system, and swap.
+public final class PartitionedDisk {
+  private static final String SUM =
+      "458417e207076307e3f131d19bf5f67c6423a3298beb4af6a196f61849ae0157";
+
+  private PartitionedDisk() {}
+
+  /// Makes its image in a folder.
+  public static Path image(Path folder) {
+    var script =
+        """
+        cd "$1"; PATH=$PATH:/usr/sbin:/sbin
+        mkdir -p guest-root/etc
+        echo was here >guest-root/etc/sentinel
+        ln -s /etc guest-root/settings
+        truncate -s 16M guest.img
+        printf 'label: gpt\\n1M,1M\\n2M,10M\\n12M,1M,S\\n' | sfdisk -q --no-tell-kernel guest.img
+        mkfs.ext4 -q -F -b 1024 -E offset=2097152,nodiscard -d guest-root guest.img 10M
+        rm guest-root/settings
+        truncate -s 1M guest.swap
+        mkswap guest.swap
+        dd if=guest.swap of=guest.img bs=1M seek=12 conv=notrunc
+        """;
+    Tool.named("sh").run("-ec", script, "sh", folder).expectSuccess();
+    return folder.resolve("guest.img");
+  }
+
+  /// Asks for everything, through a link that on the host leads to the host's `/etc`.
+  public static InspectionRequest request(String snapshot, Path out) {
+    return new InspectionRequest(
+        snapshot,
+        true,
+        List.of("/settings/passwd"),
+        Map.of("/settings/sentinel", SUM),
+        List.of("2:/etc/sentinel"),
+        out);
+  }
+
+  /// What must come of that [#request].
+  public static void expect(Inspection found, Path out) {
+    assertThat(found.findings())
+        .as(found.toString())
+        .extracting(Finding::check, Finding::verdict)
+        .containsExactly(
+            tuple("partition 1: check the file system", NOT_VERIFIABLE),
+            tuple("partition 2: check the file system", PASSED),
+            tuple("partition 3: check the file system", NOT_VERIFIABLE),
+            tuple("find /settings/passwd", FAILED),
+            tuple("checksum of /settings/sentinel", PASSED),
+            tuple("copy 2:/etc/sentinel", PASSED));
+    assertThat(out.resolve("sentinel")).hasContent("was here");
+  }
+}

@@ -1,0 +1,163 @@
+package io.lumeo.compatibility.lvm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.common.Progress;
+import io.lumeo.forecasts.TuningResults;
+import io.lumeo.state.Database;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.rig.KernelRig;
+import io.lumeo.tuning.Effort;
+import io.lumeo.tuning.Place;
+import io.lumeo.tuning.Study;
+import io.lumeo.tuning.Tuner;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Studies on real LVM with a real fio, both in the rig. With `-Drewrite` they measure longer and
+/// write the figures of `docs/tuning.md`.
+@Order(8)
+@Tag("tuning")
+class TuningIT {
+  private static final boolean REWRITE = System.getProperty("rewrite", "").equals("true");
+  private static final Effort EFFORT =
+      REWRITE
+          ? new Effort(128 << 20, Duration.ofSeconds(3), 15)
+          : new Effort(8 << 20, Duration.ofSeconds(1), 1);
+  private static final List<Long> CHUNKS =
+      REWRITE
+          ? List.of(64L << 10, 128L << 10, 256L << 10, 512L << 10)
+          : List.of(64L << 10, 512L << 10);
+
+  @TempDir Path folder;
+
+  @Test
+  void chunkSizesAreCompared() throws IOException, StorageFailure {
+    var chunks =
+        study(
+            (tuner, _) -> tuner.chunkSize(new Place.Group("vg"), CHUNKS, EFFORT),
+            "chunk-size",
+            TuningTables::chunks);
+    assertThat(chunks.recommendations()).hasSize(3);
+    assertThat(spaceRatio(chunks, "64k"))
+        .as("a chunk is taken for each 4 KiB")
+        .isBetween(2.0, 16.0)
+        .isLessThan(spaceRatio(chunks, "512k"));
+  }
+
+  @Test
+  @Nightly
+  void theCostOfSnapshotsIsMeasured() throws IOException, StorageFailure {
+    var snapshots =
+        study(
+            (tuner, _) -> tuner.snapshotCost(new Place.Group("vg"), EFFORT),
+            "snapshot-cost",
+            TuningTables::snapshots);
+    assertThat(snapshots.recommendations()).hasSize(2);
+    assertThat(snapshots.results()).hasSize(14);
+  }
+
+  @Test
+  @Nightly
+  void layoutsAreCompared() throws IOException, StorageFailure {
+    Measurement onOwnDevices =
+        (tuner, rig) -> {
+          rig.loadRaid();
+          return tuner.layout(
+              new Place.Devices(List.of(rig.disk(1), rig.disk(2)), Optional.of(rig.disk(3))),
+              EFFORT);
+        };
+    assertThat(study(onOwnDevices, "layout", TuningTables::layouts).results())
+        .extracting(result -> result.parameters().get("layout"))
+        .containsOnly("linear", "striped", "mirrored", "thin", "thin-fast-metadata");
+  }
+
+  private interface Measurement {
+    Study take(Tuner tuner, KernelRig rig) throws IOException, StorageFailure;
+  }
+
+  /// Runs a study, which must keep its results and leave the host as it was.
+  private Study study(Measurement measurement, String name, Function<Study, String> table)
+      throws IOException, StorageFailure {
+    int scale = REWRITE ? 2 : 1;
+    try (var guest = LvmGuest.boot(folder, 500 * scale, 200 * scale, 200 * scale, 200 * scale);
+        var database = Database.open(folder.resolve("state.db"))) {
+      guest.shell("lvcreate -q -y -L 16M -n precious vg; sha256sum /dev/vg/precious >/run/sum");
+      var baseline = TuningResults.open(database);
+      var tuner =
+          new Tuner(
+              guest.rig.commands(), baseline, InstantSource.system(), _ -> true, Progress.none());
+
+      var study = measurement.take(tuner, guest.rig);
+
+      asBefore(guest, "vg");
+      assertThat(guest.output("blkid -p %s || echo empty", guest.rig.disk(1))).isEqualTo("empty");
+      assertThat(baseline.find(name, "guest")).hasSameSizeAs(study.results());
+      if (REWRITE) {
+        TuningTables.write(name, table.apply(study));
+      }
+      return study;
+    }
+  }
+
+  private static double spaceRatio(Study study, String chunk) {
+    return study.results().stream()
+        .filter(result -> chunk.equals(result.parameters().get("chunk")))
+        .mapToDouble(result -> result.figures().getOrDefault("space_ratio", 0.0))
+        .max()
+        .orElseThrow();
+  }
+
+  private static void asBefore(LvmGuest guest, String groups) {
+    assertThat(guest.output("vgs --noheadings -o vg_name")).isEqualTo(groups);
+    assertThat(guest.output("lvs --noheadings -a -o lv_name")).isEqualTo("precious");
+    guest.shell("sha256sum -c --quiet /run/sum");
+  }
+
+  /// What is left of a study that was killed is found by its tags.
+  @Test
+  void whatAKilledStudyLeftIsRemoved() throws IOException, StorageFailure {
+    try (var guest = LvmGuest.boot(folder, 300, 100);
+        var database = Database.open(folder.resolve("state.db"))) {
+      guest.shell(
+          """
+          lvcreate -q -y --addtag lumeo.tune --type thin-pool -L 64M -n lumeo_tune_pool1 vg
+          lvcreate -q -y --addtag lumeo.tune -V 64M --thinpool lumeo_tune_pool1 -n lumeo_tune_thin2 vg
+          lvcreate -q -y -s -kn --addtag lumeo.tune -n lumeo_tune_snap3 vg/lumeo_tune_thin2
+          lvcreate -q -y -L 16M -n precious vg
+          vgcreate -q -y --addtag lumeo.tune lumeo_tune %1$s
+          lvcreate -q -y -L 16M --addtag lumeo.tune -n lumeo_tune_linear1 lumeo_tune
+          sha256sum /dev/vg/precious >/run/sum
+          """,
+          guest.rig.disk(1));
+      var tuner =
+          new Tuner(
+              guest.rig.commands(),
+              TuningResults.open(database),
+              InstantSource.system(),
+              _ -> true,
+              Progress.none());
+      assertThat(tuner.leftovers())
+          .containsExactlyInAnyOrder(
+              "vg/lumeo_tune_snap3",
+              "vg/lumeo_tune_thin2",
+              "vg/lumeo_tune_pool1",
+              "lumeo_tune/lumeo_tune_linear1",
+              "lumeo_tune");
+      tuner.removeLeftovers();
+      assertThat(tuner.leftovers()).isEmpty();
+      asBefore(guest, "vg");
+      assertThat(guest.output("blkid -p %s || echo empty", guest.rig.disk(1))).isEqualTo("empty");
+    }
+  }
+}

@@ -1,0 +1,99 @@
+package io.lumeo.compatibility.pool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.compatibility.LumeoUp;
+import io.lumeo.testing.rig.KernelRig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/// `lumeo volume mount` where the kernel has nbd devices: server, commands and nbd-client all run
+/// in a kernel of their own.
+@Tag("cli")
+@Tag("service")
+class MountByNbdClientIT {
+  private KernelRig guest;
+
+  @BeforeEach
+  void serve() {
+    guest = KernelRig.boot(List.of());
+    guest
+        .shell(
+            """
+            busybox ifconfig lo up
+            cat >/run/lumeo <<'SCRIPT'
+            #!/bin/sh
+            exec %s "$@"
+            SCRIPT
+            chmod +x /run/lumeo
+            /run/lumeo up /run/pool --nbd unix --rest 0 --data-size 1G >/run/up.log 2>&1 &
+            until [ -e /run/pool/server.json ]; do
+              kill -0 $! || { cat /run/up.log >&2; exit 1; }
+              busybox usleep 100000
+            done
+            """
+                .formatted(
+                    LumeoUp.command().stream()
+                        .map(word -> "'" + word + "'")
+                        .collect(Collectors.joining(" "))))
+        .expectSuccess();
+  }
+
+  @AfterEach
+  void stop() {
+    guest.close();
+  }
+
+  private String lumeo(String words) {
+    return guest.shell("/run/lumeo " + words + " --dir /run/pool").expectSuccess().stdout();
+  }
+
+  @Test
+  void filesAreThereAgainAndADeviceOfOthersIsLeftAlone() throws IOException {
+    lumeo("volume mount vol0 /mnt --fs ext4");
+    guest
+        .shell("echo 'by nbd' >/mnt/note; grep '^/dev/nbd0 /mnt ext4' /proc/mounts")
+        .expectSuccess();
+    lumeo("volume umount vol0");
+    guest
+        .shell("! grep /mnt /proc/mounts | grep nbd; test ! -e /sys/block/nbd0/pid")
+        .expectSuccess();
+
+    lumeo("volume mount vol0 /mnt");
+    assertThat(guest.shell("cat /mnt/note").stdout()).isEqualTo("by nbd\n");
+
+    // The device changes hands behind our back.
+    guest
+        .shell(
+            """
+            umount /mnt
+            nbd-client -d /dev/nbd0
+            nbd-client -unix /run/pool/nbd.sock -N vol0 /dev/nbd0
+            """)
+        .expectSuccess();
+    lumeo("volume umount vol0");
+    guest.shell("test -e /sys/block/nbd0/pid && nbd-client -d /dev/nbd0").expectSuccess();
+    itIsEncryptedAsTheManualSays();
+  }
+
+  private void itIsEncryptedAsTheManualSays() throws IOException {
+    var page = Path.of(System.getProperty("lumeo.root"), "docs/manual/volumes.md");
+    var blocks = Pattern.compile("(?s)```text\n(.*?)```").matcher(Files.readString(page));
+    guest.loadEncryption();
+    guest.shell("head -c 64 /dev/urandom >/run/secret.key").expectSuccess();
+    for (var seen : List.of("/dev/mapper/photos /mnt ext4", "")) {
+      assertThat(blocks.find()).isTrue();
+      var commands = blocks.group(1).replace("demo/", "/run/pool/").replace("-N photos", "-N vol0");
+      guest.shell("cd /run\n" + commands).expectSuccess();
+      assertThat(guest.shell("grep /mapper/ /proc/mounts || true").stdout()).startsWith(seen);
+    }
+  }
+}

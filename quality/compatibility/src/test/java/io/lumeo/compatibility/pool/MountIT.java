@@ -1,0 +1,276 @@
+package io.lumeo.compatibility.pool;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.common.Progress;
+import io.lumeo.compatibility.LumeoUp;
+import io.lumeo.service.client.DirectoryPool;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.testing.Tool;
+import io.lumeo.testing.rig.Launcher;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// `lumeo volume mount` on this machine, by nbdfuse and a loop device. Needs root and `/dev/fuse`.
+@Tag("cli")
+@Tag("service")
+class MountIT {
+  private static final int STRANGER = 54321;
+
+  @TempDir private static Path served;
+
+  private static LumeoUp lumeo;
+
+  @TempDir Path scratch;
+
+  private Path mountPoint;
+
+  @BeforeAll
+  static void serve() {
+    lumeo = LumeoUp.in(served);
+  }
+
+  @AfterAll
+  static void stop() {
+    lumeo.close();
+  }
+
+  @BeforeEach
+  void makeAVolume() throws IOException {
+    mountPoint = Files.createDirectory(scratch.resolve("mnt"));
+    lumeo.run("volume", "create", "v", "1G").expectSuccess();
+  }
+
+  @AfterEach
+  void leaveNothing() throws IOException, StorageFailure {
+    lumeo.umountAll();
+    var pool =
+        new DirectoryPool(
+            "own", served, served.resolve("state"), InstantSource.system(), new Random());
+    for (var volume : pool.inventory().volumes()) {
+      pool.apply(pool.plan(new Change.Delete(volume.uuid())), Progress.none());
+    }
+    assertThat(leftOnTheMachine()).isEmpty();
+  }
+
+  /// Mounts, and programs that show a volume, that have to do with this test.
+  private String leftOnTheMachine() throws IOException {
+    var left = new StringBuilder();
+    Files.readString(Path.of("/proc/self/mountinfo"))
+        .lines()
+        .filter(line -> line.contains(scratch.toString()))
+        .forEach(left::append);
+    ProcessHandle.allProcesses()
+        .flatMap(process -> process.info().commandLine().stream())
+        .filter(line -> line.contains("nbdfuse"))
+        .filter(line -> line.contains(served.toString()) || line.contains(scratch.toString()))
+        .forEach(left::append);
+    return left.toString();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ext4", "xfs"})
+  void filesAreThereAgainWhenTheVolumeIsMountedAgain(String fileSystem) throws Exception {
+    var content = Files.createDirectory(scratch.resolve("content"));
+    FileSystemImage.fill(content, new Random(7), 60);
+
+    lumeo.mount("v", mountPoint, "--fs", fileSystem);
+    Tool.named("cp").run("-r", content + "/.", mountPoint).expectSuccess();
+    lumeo.umount("v");
+    assertThat(mountPoint).isEmptyDirectory();
+    assertThat(leftOnTheMachine()).isEmpty();
+    assertThat(served.resolve("mounts")).doesNotExist();
+
+    lumeo.mount("v", mountPoint);
+    expectSame(content, mountPoint);
+  }
+
+  /// Whoever owns that could put a link in the place of any folder there, and have root mount over
+  /// what it names.
+  @Test
+  void nothingIsMountedWithinThePoolsDirectory() throws Exception {
+    lumeo.mount("v", mountPoint, "--fs", "ext4");
+    var notes = Files.readString(served.resolve("mounts/v.json"));
+    var shown = Path.of(notes.replaceFirst("(?s).*\"fuseDirectory\": ?\"([^\"]+)\".*", "$1"));
+
+    assertThat(shown.toRealPath().startsWith(served.toRealPath())).isFalse();
+    assertThat(shown.resolve("disk")).isRegularFile();
+    lumeo.umount("v");
+    assertThat(shown).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ext4", "xfs"})
+  void aSnapshotIsMountedReadOnlyBesideItsOrigin(String fileSystem) throws Exception {
+    lumeo.mount("v", mountPoint, "--fs", fileSystem);
+    Files.writeString(mountPoint.resolve("note"), "as it was");
+    Tool.named("fsfreeze").run("--freeze", mountPoint).expectSuccess();
+    try {
+      lumeo.run("snapshot", "create", "v", "s").expectSuccess();
+    } finally {
+      Tool.named("fsfreeze").run("--unfreeze", mountPoint).expectSuccess();
+    }
+    Files.writeString(mountPoint.resolve("note"), "as it is");
+
+    var before = scratch.resolve("missing/before");
+    lumeo.mount("s", before);
+
+    assertThat(before.resolve("note")).hasContent("as it was");
+    assertThat(mountPoint.resolve("note")).hasContent("as it is");
+    Tool.named("touch").run(before.resolve("new")).expectExit(1);
+  }
+
+  /// The capability only lets the user reach this checkout and the pool.
+  @Test
+  void anOrdinaryUserIsToldThatMountingRequiresRoot() {
+    var result =
+        Tool.named("setpriv")
+            .run(
+                "--reuid=" + STRANGER,
+                "--inh-caps=+dac_override",
+                "--ambient-caps=+dac_override",
+                "--securebits=+no_setuid_fixup",
+                Launcher.path(),
+                "volume",
+                "mount",
+                "v",
+                mountPoint,
+                "--dir",
+                served);
+
+    assertThat(result.expectExit(8).stderr()).contains("require root");
+  }
+
+  @Test
+  void aMountThatFailsLeavesNothing() throws Exception {
+    assertThat(lumeo.run("volume", "mount", "v", mountPoint).expectExit(2).stderr())
+        .isEqualTo("lumeo: 'v' has no file system; make one with --fs ext4 or --fs xfs\n");
+    lumeo.run("snapshot", "create", "v", "s").expectSuccess();
+    assertThat(lumeo.run("volume", "mount", "s", mountPoint).expectExit(13).stderr())
+        .isEqualTo("lumeo: 's' has no file system and takes no writes; make one on a volume\n");
+
+    assertThat(leftOnTheMachine()).isEmpty();
+    assertThat(served.resolve("mounts")).doesNotExist();
+  }
+
+  @Test
+  void whatIsMountedIsNotChangedUnderTheFileSystem() {
+    lumeo.mount("v", mountPoint, "--fs", "ext4");
+    lumeo.run("snapshot", "create", "v", "s").expectSuccess();
+
+    var shown = lumeo.run("volume", "show", "v", "--output", "json").expectSuccess().stdout();
+    var id = shown.replaceFirst("(?s).*\"id\" ?: ?(\\d+).*", "$1");
+
+    for (var command :
+        new String[] {
+          "snapshot rollback v --to s",
+          "volume resize v 512M",
+          "volume delete v",
+          "pool message delete " + id
+        }) {
+      var words = (command + " --yes").split(" ", -1);
+      assertThat(lumeo.run((Object[]) words).expectExit(7).stderr())
+          .as(command)
+          .startsWith(
+              "lumeo: 'v' is mounted at %s; unmount it first with 'lumeo volume umount v --dir /"
+                  .formatted(mountPoint));
+    }
+    lumeo.umount("v");
+    lumeo.run("snapshot", "rollback", "v", "--to", "s", "--yes").expectSuccess();
+  }
+
+  @Test
+  void aFileSystemIsNotMadeOverAnother() throws IOException {
+    lumeo.mount("v", mountPoint, "--fs", "ext4");
+    lumeo.umount("v");
+
+    assertThat(lumeo.run("volume", "mount", "v", mountPoint, "--fs", "xfs").expectExit(11).stderr())
+        .contains("'v' holds ext4 and is not formatted again");
+
+    var origin = Files.writeString(scratch.resolve("origin"), "no file system, and precious");
+    lumeo.run("volume", "create", "o", "1G", "--external-origin", origin).expectSuccess();
+    assertThat(lumeo.run("volume", "mount", "o", mountPoint, "--fs", "xfs").expectExit(11).stderr())
+        .contains("'o' holds data that is no file system known here, and is not formatted");
+
+    var header = ByteBuffer.allocate(4096).put("LUKS".getBytes(US_ASCII)).putInt(0xbabe0002);
+    var encrypted = Files.write(scratch.resolve("encrypted"), header.array());
+    lumeo.run("volume", "create", "e", "1G", "--external-origin", encrypted).expectSuccess();
+    var mount = lumeo.run("volume", "mount", "e", mountPoint, "--fs", "xfs");
+    assertThat(mount.stderr()).contains("'e' is encrypted; attach it with nbd-client");
+
+    var table = ByteBuffer.allocate(4096).putShort(510, (short) 0x55aa);
+    var disk = Files.write(scratch.resolve("partitioned"), table.array());
+    lumeo.run("volume", "create", "p", "1G", "--external-origin", disk).expectSuccess();
+    assertThat(lumeo.run("volume", "mount", "p", mountPoint).stderr())
+        .contains("'p' has partitions (dos)");
+  }
+
+  @Test
+  void aVolumeCanBeUnmountedWhenItsServerIsGone() throws Exception {
+    try (var other = LumeoUp.in(scratch.resolve("pool"))) {
+      other.mount("vol0", mountPoint, "--fs", "ext4");
+      other.kill();
+
+      other.umount("vol0");
+    }
+    assertThat(leftOnTheMachine()).isEmpty();
+  }
+
+  @Test
+  void aRecordThatAnotherUserCouldHaveWrittenIsNotBelieved() throws Exception {
+    lumeo.mount("v", mountPoint, "--fs", "ext4");
+    var record = served.resolve("mounts/v.json");
+    Files.setAttribute(record, "unix:uid", STRANGER);
+
+    assertThat(lumeo.run("volume", "umount", "v").expectExit(8).stderr())
+        .isEqualTo(
+            "lumeo: %s belongs to user %d, so it is not trusted; find out who put it there, then correct it or move it away\n"
+                .formatted(record, STRANGER));
+
+    assertThat(leftOnTheMachine()).contains(mountPoint.toString());
+    Files.setAttribute(record, "unix:uid", 0);
+  }
+
+  @Test
+  void setuidProgramsAndDeviceFilesWorkOnlyWhenAskedFor() throws Exception {
+    lumeo.mount("v", mountPoint, "--fs", "ext4");
+    Tool.named("install")
+        .run("-m", "4755", "-o", STRANGER, Tool.find("id"), mountPoint)
+        .expectSuccess();
+    Tool.named("mknod").run(mountPoint.resolve("null"), "c", 1, 3).expectSuccess();
+    var id = Tool.of(List.of(mountPoint.resolve("id").toString()));
+
+    assertThat(id.run("-u").stdout()).isEqualTo("0\n");
+    Tool.named("cat").run(mountPoint.resolve("null")).expectExit(1);
+    assertThat(mountOptions()).contains("nosuid", "nodev");
+
+    lumeo.umount("v");
+    lumeo.mount("v", mountPoint, "--suid", "--dev");
+    Tool.named("cat").run(mountPoint.resolve("null")).expectSuccess();
+    assertThat(mountOptions()).doesNotContain("nosuid", "nodev");
+  }
+
+  private String mountOptions() {
+    return Tool.named("findmnt").run("-no", "OPTIONS", mountPoint).expectSuccess().stdout();
+  }
+
+  private static void expectSame(Path expected, Path found) {
+    Tool.named("diff").run("-r", "-x", "lost+found", expected, found).expectSuccess();
+  }
+}

@@ -1,0 +1,197 @@
+package io.lumeo.compatibility.pool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.commands.LocalCommands;
+import io.lumeo.common.Progress;
+import io.lumeo.compatibility.LumeoUp;
+import io.lumeo.compatibility.OperationsSuite;
+import io.lumeo.compatibility.lvm.PartitionedDisk;
+import io.lumeo.server.WholeCommand;
+import io.lumeo.service.client.DirectoryPool;
+import io.lumeo.service.local.ServedVolumes;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The operations suite on a pool that a real `lumeo up` serves, ext4 in its volumes and a writer
+/// in one of them. Needs root and `/dev/fuse`.
+@Tag("pools")
+@Tag("server")
+class OperationsOnServedPoolIT extends OperationsSuite {
+  private Served served;
+
+  @Override
+  public Place open(Path folder) throws Exception {
+    var directory = folder.resolve("pool");
+    WholeCommand.run("pool", "create", "--data-size", "512M", "--dir", directory).expectSuccess();
+    var lumeo = LumeoUp.in(directory);
+    for (var name : List.of("busy", "quiet", "foreign")) {
+      lumeo.run("volume", "create", name, "128M").expectSuccess();
+    }
+    var points = Files.createDirectory(folder.resolve("points"));
+    for (var point : List.of("busy", "quiet", "look")) {
+      Files.createDirectory(points.resolve(point));
+    }
+    lumeo.mount("quiet", points.resolve("quiet"), "--fs", "ext4");
+    lumeo.umount("quiet");
+    lumeo.mount("busy", points.resolve("busy"), "--fs", "ext4");
+    served = new Served(folder, lumeo, points, Writer.start(points.resolve("busy")));
+    return served;
+  }
+
+  @Test
+  void thePartitionsOfAMachinesDiskAreVerifiedAndGiveTheirFilesBack(@TempDir Path out)
+      throws Exception {
+    served.lumeo().run("volume", "create", "machine", "16M").expectSuccess();
+    var machine = served.system().inventory().volume("pool/machine").orElseThrow();
+    Tool.named("nbdcopy")
+        .run(PartitionedDisk.image(out), machine.attributes().address())
+        .expectSuccess();
+    var system = served.system();
+    var disk = system.inventory().volume("pool/machine").orElseThrow();
+    var change =
+        new Change.CreateSnapshot(disk.uuid(), "machine-night", null, true, true, new TreeSet<>());
+    var snapshot = system.apply(system.plan(change), Progress.none()).volumes().getFirst();
+    PartitionedDisk.expect(
+        system.inspect(PartitionedDisk.request(snapshot, out), Progress.none()), out);
+  }
+
+  private record Served(Path folder, LumeoUp lumeo, Path points, Writer writer) implements Place {
+    @Override
+    public StorageSystem system() {
+      return new DirectoryPool(
+          "own",
+          folder.resolve("pool"),
+          ServedVolumes.seenBy(LocalCommands.direct(), false),
+          folder.resolve("state"),
+          InstantSource.system(),
+          new Random());
+    }
+
+    @Override
+    public String pool() {
+      return "pool";
+    }
+
+    @Override
+    public void write(String name) throws IOException {
+      lumeo.mount("quiet", points.resolve("quiet"));
+      Files.writeString(points.resolve("quiet").resolve(name), name + "\n");
+      lumeo.umount("quiet");
+    }
+
+    @Override
+    public boolean holds(String uuid, String name) throws StorageFailure {
+      var volume = system().inventory().volume(uuid).orElseThrow();
+      lumeo.mount(volume.name(), points.resolve("look"));
+      try {
+        return Files.exists(points.resolve("look").resolve(name));
+      } finally {
+        lumeo.umount(volume.name());
+      }
+    }
+
+    /// Zeroes, since only those are given back by the pool itself; the rest by fstrim.
+    @Override
+    public void writeAndDelete(long bytes) throws IOException {
+      lumeo.mount("quiet", points.resolve("quiet"));
+      var file = points.resolve("quiet/much");
+      Files.write(file, new byte[(int) bytes]);
+      Tool.named("sync").run("-f", file).expectSuccess();
+      Files.delete(file);
+      lumeo.umount("quiet");
+    }
+
+    @Override
+    public void rest() {}
+
+    @Override
+    public boolean isLookedInto() {
+      return true;
+    }
+
+    @Override
+    public void expectWritten() throws Exception {
+      writer.stop();
+    }
+
+    @Override
+    public void close() {
+      lumeo.close();
+    }
+  }
+
+  /// Somebody who goes on writing files, each on the disk before the next.
+  private static final class Writer {
+    private static final int FILES = 12;
+
+    private final Path folder;
+    private final Thread thread;
+    private final int[] written = new int[FILES];
+    private final AtomicReference<Throwable> trouble = new AtomicReference<>();
+    private volatile boolean stopped;
+
+    private Writer(Path folder) {
+      this.folder = folder;
+      this.thread = Thread.ofPlatform().unstarted(this::write);
+    }
+
+    static Writer start(Path folder) {
+      var writer = new Writer(folder);
+      writer.thread.start();
+      return writer;
+    }
+
+    private void write() {
+      try {
+        for (int i = 1; !stopped; i++) {
+          write(folder.resolve("file" + i % FILES), i);
+          written[i % FILES] = i;
+        }
+      } catch (IOException e) {
+        trouble.set(e);
+      }
+    }
+
+    private static void write(Path file, int seed) throws IOException {
+      try (var channel =
+          FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        channel.write(ByteBuffer.wrap(content(seed)));
+        channel.force(true);
+      }
+    }
+
+    private static byte[] content(int seed) {
+      var content = new byte[1 << 20];
+      new Random(seed).nextBytes(content);
+      return content;
+    }
+
+    void stop() throws Exception {
+      stopped = true;
+      thread.join();
+      assertThat(trouble.get()).isNull();
+      for (int i = 0; i < FILES; i++) {
+        if (written[i] > 0) {
+          assertThat(Files.readAllBytes(folder.resolve("file" + i))).isEqualTo(content(written[i]));
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,137 @@
+package io.lumeo.compatibility.pool;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.SYNC;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.compatibility.LumeoUp;
+import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Tool;
+import io.lumeo.testing.rig.Launcher;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Snapshots of a Lumeo pool are looked into by the real kernel, on a bad day. Needs root and
+/// `/dev/fuse`.
+@Tag("cli")
+@Tag("service")
+class OwnPoolInspectionIT {
+  /// Tells our loop device from those of other tests, and of earlier runs.
+  private final long oddSectors = 37 * 2048 + 8 * (1 + new Random().nextLong(20_000));
+
+  @TempDir Path pool;
+  @TempDir Path scratch;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ext4", "xfs"})
+  void aPoolWithoutAFreeBlockGivesAFileBackServedAndStopped(String fileSystem) throws IOException {
+    run("pool", "create", "--data-size", "128M", "--meta-size", "8M", "--error-if-no-space");
+    try (var lumeo = LumeoUp.in(pool)) {
+      takeSnapshotWithDirtyLog(lumeo, fileSystem);
+      fill();
+      assertThat(run("pool", "status")).contains("out_of_data_space");
+
+      restoreAndVerify(scratch.resolve("served"));
+    }
+    restoreAndVerify(scratch.resolve("stopped"));
+  }
+
+  /// The file system is not frozen, so only its log knows of the file.
+  private void takeSnapshotWithDirtyLog(LumeoUp lumeo, String fileSystem) throws IOException {
+    var mountPoint = Files.createDirectory(scratch.resolve("mnt"));
+    run("volume", "create", "v", "512M");
+    lumeo.mount("v", mountPoint, "--fs", fileSystem);
+    Files.write(mountPoint.resolve("note"), "as it was".getBytes(US_ASCII), CREATE, SYNC);
+    run("snapshot", "create", "v", "s");
+    lumeo.umount("v");
+  }
+
+  private void fill() {
+    run("volume", "create", "filler", "1G");
+    var address = "nbd+unix:///filler?socket=" + pool.resolve("nbd.sock");
+    var written = Tool.named("qemu-io").run("-f", "raw", "-c", "write -P 1 0 128M", address);
+    assertThat(written.stdout() + written.stderr()).contains("No space left");
+  }
+
+  private void restoreAndVerify(Path folder) {
+    run("snapshot", "restore", "v@s", "--file", "note", "--to", folder);
+    assertThat(folder.resolve("note")).hasContent("as it was");
+    assertThat(run("snapshot", "verify", "v@s")).contains("can be read");
+    assertThat(run("volume", "list")).doesNotContain("verify");
+  }
+
+  /// A terminal signals the whole process group; `kill` reaches no checker, which goes on.
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "kill -INT 0",
+        "kill -TERM $PPID; exec tail -f /dev/null",
+        "kill -KILL $$",
+        "exit 32"
+      })
+  void aStopIsNotTakenForDamageAndLeavesNothing(String checker) throws IOException {
+    var stopped = verifyUntil(checker, "").expectExit(1);
+
+    assertThat(stopped.stdout())
+        .containsPattern("was (stopped|interrupted)")
+        .doesNotContain("relied on");
+    assertThat(run("volume", "list")).doesNotContain("verify");
+    await().until(() -> !isAttached());
+  }
+
+  @Test
+  void whatAKilledVerificationHasLeftIsTakenDown() throws IOException {
+    var finish = "lumeo plan finish $(lumeo plan list | grep -oE -m1 '[0-9A-Z]{26}')";
+    var killed =
+        verifyUntil("kill -KILL 0", "cat /sys/block/loop*/size; " + finish).expectSuccess();
+
+    assertThat(killed.stdout().lines()).as("it was attached").contains(Long.toString(oddSectors));
+    assertThat(run("volume", "list")).doesNotContain("verify");
+    await().until(() -> !isAttached());
+  }
+
+  /// Verifies with a script in the place of the checker. That is so only in a mount namespace,
+  /// where `afterwards` runs too.
+  private Tool.Result verifyUntil(String checks, String afterwards) throws IOException {
+    run("pool", "create", "--data-size", "128M", "--meta-size", "8M");
+    run("volume", "create", "v", oddSectors * 512);
+    try (var lumeo = LumeoUp.in(pool)) {
+      lumeo.mount("v", Files.createDirectory(scratch.resolve("mnt")), "--fs", "ext4");
+    }
+    run("snapshot", "create", "v", "s");
+    var checker = scratch.resolve("e2fsck");
+    Files.writeString(checker, "#!/bin/sh\n" + checks + "\n");
+    Files.setPosixFilePermissions(checker, PosixFilePermissions.fromString("rwx------"));
+    var script =
+        """
+        mount --bind "$1" "$2" || exit
+        lumeo() { "$0" "$@"; }
+        setsid --wait env --default-signal=INT "$0" snapshot verify v@s
+        """;
+    return Tool.of(List.of("unshare", "--mount", "--propagation", "slave", "sh", "-c"))
+        .with("LUMEO_DIR", pool.toString())
+        .run(script + afterwards, Launcher.path(), checker, Tool.find("e2fsck"));
+  }
+
+  private boolean isAttached() {
+    var sizes = Tool.named("sh").run("-c", "cat /sys/block/loop*/size").stdout();
+    return sizes.lines().anyMatch(Long.toString(oddSectors)::equals);
+  }
+
+  private String run(Object... words) {
+    var all = Stream.concat(Stream.of(words), Stream.of("--dir", pool));
+    return WholeCommand.run(all.toArray()).expectSuccess().stdout();
+  }
+}

@@ -1,0 +1,103 @@
+package io.lumeo.compatibility.pool;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.compatibility.ServedVolumes;
+import io.lumeo.nbd.server.NbdServer;
+import io.lumeo.server.PoolExports;
+import io.lumeo.testing.rig.ThinTools;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.Progress;
+import io.lumeo.thin.volume.PoolFiles;
+import io.lumeo.thin.volume.Volumes;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Path;
+import java.util.Set;
+
+/// A new pool whose volumes are served over NBD as `lumeo up` serves them, on a Unix socket in the
+/// same folder.
+final class ServedPool implements ServedVolumes {
+  private static final int BLOCK_BYTES = 64 << 10;
+
+  private final PoolFiles files;
+  private final Path socket;
+  private final Volumes volumes;
+  private final NbdServer server;
+
+  private ServedPool(PoolFiles files, Path socket, Volumes.Format format) throws IOException {
+    this.files = files;
+    this.socket = socket;
+    this.volumes = Volumes.create(files, format);
+    this.server =
+        NbdServer.builder(new PoolExports(volumes))
+            .listen(UnixDomainSocketAddress.of(socket))
+            .start();
+  }
+
+  /// Makes the pool and starts to serve it; 2 GiB of data in blocks of 64 KiB.
+  static ServedPool in(Path folder) throws IOException {
+    return in(folder, 2L << 30, PoolOptions.DEFAULT);
+  }
+
+  /// As above, with that much data and those options.
+  static ServedPool in(Path folder, long dataBytes, PoolOptions options) throws IOException {
+    return new ServedPool(
+        PoolFiles.in(folder),
+        folder.resolve("nbd.sock"),
+        new Volumes.Format(BLOCK_BYTES, dataBytes, 16 << 20, options));
+  }
+
+  @Override
+  public BlockDevice open(String volume) throws IOException {
+    return volumes.open(volume);
+  }
+
+  @Override
+  public int blockBytes() {
+    return BLOCK_BYTES;
+  }
+
+  @Override
+  public long exclusiveBytes(String volume) throws IOException {
+    volumes.flush();
+    return volumes.usage(volume, Progress.NONE).exclusiveBytes();
+  }
+
+  @Override
+  public long mappedBytes(String volume) throws IOException {
+    var details = volumes.details().get(volume);
+    return details.mappedBlocks() * volumes.status().dataBlockBytes();
+  }
+
+  Volumes volumes() {
+    return volumes;
+  }
+
+  @Override
+  public void createVolume(String name, long sizeBytes) throws IOException {
+    volumes.createVolume(name, sizeBytes, Set.of(), null, null);
+  }
+
+  @Override
+  public void createSnapshot(String name, String origin) throws IOException {
+    volumes.createSnapshot(name, origin, Set.of());
+  }
+
+  @Override
+  public void createClone(String name, String snapshot) throws IOException {
+    volumes.createClone(name, snapshot, Set.of());
+  }
+
+  @Override
+  public Path socket() {
+    return socket;
+  }
+
+  /// Stops to serve and fails the test unless the pool that is left is clean.
+  @Override
+  public void close() throws IOException {
+    server.close();
+    volumes.close();
+    ThinTools.expectClean(files.metadata());
+  }
+}

@@ -1,0 +1,153 @@
+package io.lumeo.testing.rig;
+
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/// The daemons of a real Ceph, as children of this process with all their files in one folder.
+/// Monitors are called `m0`, `m1`…; OSDs keep their data in files. For one thread.
+public final class CephDaemons implements AutoCloseable {
+  @SuppressWarnings("InlineFormatString") // a file, which would bury the method that writes it
+  private static final String PLACES =
+      """
+      [global]
+      fsid = %1$s
+      mon_host = %2$s
+      public_addr = 127.0.0.1
+      ms_bind_msgr1 = false
+      run_dir = %3$s
+      admin_socket = %3$s/$name.$pid.asok
+      crash_dir = %3$s/crash
+      mon_data = %3$s/$name
+      mgr_data = %3$s/$name
+      osd_data = %3$s/$name
+      keyring = %3$s/keyring
+      log_file = /dev/null
+      mon_cluster_log_file = /dev/null
+      mon_data_avail_crit = 0
+      """;
+
+  private final Path folder;
+  private final List<String> launcher;
+  private final List<Tool.Background> monitors = new ArrayList<>();
+  private final List<Tool.Background> osds = new ArrayList<>();
+  private final List<Tool.Background> managers = new ArrayList<>();
+
+  /// Starts nothing yet.
+  ///
+  /// @param launcher the words before each of Ceph's programs; empty for those that are installed
+  public CephDaemons(Path folder, List<String> launcher) {
+    this.folder = folder;
+    this.launcher = List.copyOf(launcher);
+  }
+
+  /// Its `ceph.conf`, by which a client is the administrator.
+  public Path configuration() {
+    return folder.resolve("ceph.conf");
+  }
+
+  /// One of Ceph's programs, told of this cluster.
+  public Tool tool(String program) {
+    return Tool.of(line(program, "-c", configuration().toString()));
+  }
+
+  private List<String> line(String... words) {
+    return Stream.concat(launcher.stream(), Stream.of(words)).toList();
+  }
+
+  /// Makes a cluster and starts its monitors and OSDs; the OSDs are not up yet when it returns.
+  ///
+  /// @param settings the rest of `ceph.conf`, which goes on in `[global]`
+  public void start(String settings, int monitorCount, int osdCount) throws IOException {
+    var fsid = UUID.randomUUID().toString();
+    var addresses = new ArrayList<String>();
+    var map = folder.resolve("monmap");
+    var making = new ArrayList<Object>(List.of("--create", "--fsid", fsid, map));
+    for (int number = 0; number < monitorCount; number++) {
+      try (var free = new ServerSocket(0)) {
+        addresses.add("[v2:127.0.0.1:%d]".formatted(free.getLocalPort()));
+      }
+      making.addAll(List.of("--addv", "m" + number, addresses.getLast()));
+    }
+    Files.writeString(
+        configuration(), PLACES.formatted(fsid, String.join(",", addresses), folder) + settings);
+    Files.writeString(folder.resolve("keyring"), keyring(osdCount));
+    tool("monmaptool").run(making.toArray()).expectSuccess();
+    for (int number = 0; number < monitorCount; number++) {
+      tool("ceph-mon").run("-i", "m" + number, "--mkfs", "--monmap", map).expectSuccess();
+      monitors.add(tool("ceph-mon").start("-i", "m" + number, "-f"));
+    }
+    for (int number = 0; number < osdCount; number++) {
+      var uuid = UUID.randomUUID();
+      tool("ceph").run("osd", "new", uuid, number).expectSuccess();
+      Files.createDirectory(folder.resolve("osd." + number));
+      // Side by side: each is a shell that becomes its OSD.
+      var script =
+          "ceph-osd -c \"$0\" -i $1 --mkfs --osd-uuid $2 && exec ceph-osd -c \"$0\" -i $1 -f";
+      osds.add(Tool.of(line("sh", "-c", script)).start(configuration(), number, uuid));
+    }
+  }
+
+  private static String keyring(int osdCount) {
+    var all = new ArrayList<>(List.of("mon.", "client.admin", "mgr.x"));
+    IntStream.range(0, osdCount).forEach(number -> all.add("osd." + number));
+    return all.stream()
+        .map(name ->
+            "[%s]\nkey = %s\ncaps mon = \"allow *\"\ncaps mgr = \"allow *\"\ncaps osd = \"allow *\"\n"
+                .formatted(name, newKey()))
+        .collect(Collectors.joining());
+  }
+
+  /// Its type, which is AES, a time, a length and the secret.
+  private static String newKey() {
+    var secret = new byte[16];
+    new SecureRandom().nextBytes(secret);
+    var key =
+        ByteBuffer.allocate(28)
+            .order(ByteOrder.LITTLE_ENDIAN)
+            .putShort((short) 1)
+            .putLong(0)
+            .putShort((short) secret.length)
+            .put(secret);
+    return Base64.getEncoder().encodeToString(key.array());
+  }
+
+  /// Without one there are no figures of usage.
+  public void startManager() throws IOException {
+    Files.createDirectories(folder.resolve("mgr.x"));
+    managers.add(tool("ceph-mgr").start("-i", "x", "-f"));
+  }
+
+  /// Starts an OSD that was killed.
+  public void restartOsd(int number) {
+    osds.set(number, tool("ceph-osd").start("-i", number, "-f"));
+  }
+
+  /// By their numbers.
+  public List<Tool.Background> monitors() {
+    return List.copyOf(monitors);
+  }
+
+  /// By their numbers.
+  public List<Tool.Background> osds() {
+    return List.copyOf(osds);
+  }
+
+  /// Kills them all.
+  @Override
+  public void close() {
+    Stream.of(osds, managers, monitors).flatMap(List::stream).forEach(Tool.Background::close);
+  }
+}

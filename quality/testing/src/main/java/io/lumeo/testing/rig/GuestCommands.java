@@ -1,0 +1,162 @@
+package io.lumeo.testing.rig;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Commands;
+import io.lumeo.testing.rig.KernelRig.GuestGone;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.WritableByteChannel;
+import java.nio.charset.Charset;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// The guest of a [KernelRig] as a host whose storage is managed: the same contract as for this
+/// host or one behind ssh, deadlines and all. A guest that was powered off is unreachable.
+///
+/// @param folders of programs that come before the host's own
+record GuestCommands(KernelRig guest, List<Path> folders) implements Commands {
+
+  /// How long what is to end may take: the guest's one processor is slow.
+  private static final Duration GRACE = Duration.ofSeconds(4);
+
+  @Override
+  public String host() {
+    return "guest";
+  }
+
+  @Override
+  public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+    long began = System.nanoTime();
+    try {
+      var environment = environment(command);
+      var request =
+          guest.begin(
+              settingAll(environment),
+              environment.getOrDefault("PATH", ""),
+              command.arguments(),
+              input(command));
+      try {
+        request.await(command.deadline());
+      } catch (TimeoutException overdue) {
+        throw overdue(command, request);
+      } catch (InterruptedException interrupted) {
+        end(request);
+        throw interrupted;
+      }
+      var result = result(command, request, Duration.ofNanos(System.nanoTime() - began));
+      hand(request.bytes("stdout"), command.streams().sink());
+      return result;
+    } catch (GuestGone gone) {
+      throw new CommandFailure.Unreachable(
+          "%s could not be run in the guest: it is gone".formatted(command), gone);
+    }
+  }
+
+  /// A guest reads what lies in a file, so all that comes is awaited first.
+  private static @Nullable ByteBuffer input(Command command) {
+    var source = command.streams().source();
+    if (source == null) {
+      return command.input();
+    }
+    try (var all = Channels.newInputStream(source)) {
+      return ByteBuffer.wrap(all.readAllBytes());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void hand(byte[] output, @Nullable WritableByteChannel sink) {
+    var bytes = ByteBuffer.wrap(output);
+    try {
+      while (sink != null && bytes.hasRemaining()) {
+        sink.write(bytes);
+      }
+    } catch (IOException nobodyReadsOn) {
+      return;
+    }
+  }
+
+  private SortedMap<String, String> environment(Command command) {
+    var variables = new TreeMap<>(command.wholeEnvironment());
+    variables.merge(
+        "PATH",
+        folders.stream().map(Path::toString).collect(Collectors.joining(":")),
+        (path, more) -> more.isEmpty() ? path : more + ":" + path);
+    variables.put("DM_DISABLE_UDEV", "1");
+    variables.put("LD_PRELOAD", KernelRig.AHEAD.toString());
+    variables.put("LVM_SYSTEM_DIR", "/run/lvm-system");
+    return variables;
+  }
+
+  /// Has the guest's shell forget its own variables and set these.
+  private static String settingAll(SortedMap<String, String> environment) {
+    return environment.entrySet().stream()
+        .map(entry -> entry.getKey() + "=" + KernelRig.quoted(entry.getValue()))
+        .collect(Collectors.joining(" ", "unset HOME LC_ALL OLDPWD PWD TERM\nexport ", ""));
+  }
+
+  private CommandResult result(Command command, KernelRig.Request request, Duration duration)
+      throws CommandFailure {
+    int limit = command.outputLimitBytes();
+    var stdout = command.streams().sink() == null ? request.bytes("stdout") : new byte[0];
+    var stderr = request.bytes("stderr");
+    var said = text(stderr, limit, UTF_8);
+    if (request.status() == 127 && said.startsWith("setsid: ")) {
+      throw new CommandFailure.NotStarted(
+          "%s could not be started in the guest: %s".formatted(command, said.strip()));
+    }
+    return new CommandResult(
+        request.status(),
+        text(stdout, limit, command.binary() ? ISO_8859_1 : UTF_8),
+        said,
+        duration,
+        stdout.length > limit || stderr.length > limit);
+  }
+
+  private static String text(byte[] bytes, int limit, Charset charset) {
+    return new String(Arrays.copyOf(bytes, Math.min(bytes.length, limit)), charset);
+  }
+
+  private CommandFailure overdue(Command command, KernelRig.Request request)
+      throws GuestGone, InterruptedException {
+    return end(request)
+        ? new CommandFailure.TimedOut(
+            "%s in the guest was ended after %s".formatted(command, command.deadline()))
+        : new CommandFailure.Stuck(
+            "%s in the guest did not end in %s and cannot be killed"
+                .formatted(command, command.deadline()));
+  }
+
+  private static boolean end(KernelRig.Request request) throws GuestGone, InterruptedException {
+    request.ask();
+    if (hasEnded(request)) {
+      return true;
+    }
+    request.kill();
+    return hasEnded(request);
+  }
+
+  private static boolean hasEnded(KernelRig.Request request)
+      throws GuestGone, InterruptedException {
+    try {
+      request.await(GRACE);
+      return true;
+    } catch (TimeoutException stillThere) {
+      return false;
+    }
+  }
+}

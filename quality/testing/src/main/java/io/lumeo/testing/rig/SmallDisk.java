@@ -1,0 +1,47 @@
+package io.lumeo.testing.rig;
+
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+
+/// A tmpfs that a test fills to its last byte. Needs root.
+///
+/// @param folder where it is mounted
+public record SmallDisk(Path folder) implements AutoCloseable {
+  /// Makes the folder and mounts one there.
+  public static SmallDisk mount(Path folder, int mebibytes) throws IOException {
+    Files.createDirectories(folder);
+    Tool.named("mount")
+        .run("-t", "tmpfs", "-o", "mode=755,size=" + mebibytes + "m", "lumeo-test", folder)
+        .expectSuccess();
+    return new SmallDisk(folder);
+  }
+
+  /// Takes all that is free now.
+  public void fill() throws IOException {
+    try (var out =
+        Files.newOutputStream(
+            folder.resolve("filler"), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+      var block = new byte[64 << 10];
+      while (true) {
+        out.write(block);
+      }
+    } catch (IOException e) {
+      if (!String.valueOf(e.getMessage()).contains("No space left")) {
+        throw e;
+      }
+    }
+  }
+
+  /// Gives back what [#fill] took.
+  public void free() throws IOException {
+    Files.delete(folder.resolve("filler"));
+  }
+
+  @Override
+  public void close() {
+    Tool.named("umount").run("--lazy", folder).expectSuccess();
+  }
+}

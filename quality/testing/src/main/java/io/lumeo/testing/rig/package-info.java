@@ -1,0 +1,2 @@
+/// Real kernels, servers and tools for integration tests.
+package io.lumeo.testing.rig;

@@ -1,0 +1,211 @@
+package io.lumeo.copies.buckets;
+
+import io.lumeo.common.Progress;
+import io.lumeo.common.Sha256;
+import io.lumeo.copies.buckets.FolderIndex.Piece;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageFailure.NotFound;
+import java.io.StreamCorruptedException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+
+/// Folders of files in an object store, which share the pieces that they have in common. A folder
+/// is there once its [FolderIndex] is, and never changes. `docs/design/copies-in-a-bucket.md`
+/// specifies them. Safe for use by several threads and processes.
+public final class BucketFolders {
+  private static final String FOLDERS = "folders/";
+  private static final String PIECES = "pieces/";
+
+  private final ObjectStore store;
+  private final DamageMarkers damage;
+  private final InstantSource clock;
+  private final RandomGenerator random;
+
+  /// Creates one; nothing is sent yet.
+  ///
+  /// @param clock tells when a lock is to be renewed
+  /// @param random names locks
+  public BucketFolders(ObjectStore store, InstantSource clock, RandomGenerator random) {
+    this.store = store;
+    this.damage = new DamageMarkers(store, PIECES);
+    this.clock = clock;
+    this.random = random;
+  }
+
+  /// Those of all folders.
+  public List<String> names() throws StorageFailure {
+    return store.list(FOLDERS).stream().map(it -> it.key().substring(FOLDERS.length())).toList();
+  }
+
+  /// Reads the index of a folder.
+  ///
+  /// @throws NotFound if there is no such folder
+  /// @throws CommandFailed if it is damaged
+  public FolderIndex index(String name) throws StorageFailure {
+    var bytes =
+        store
+            .get(FOLDERS + name, FolderIndex.MAX_BYTES)
+            .orElseThrow(() -> new NotFound("%s has no %s".formatted(store.name(), name)));
+    return FolderIndex.decode(bytes).orElseThrow(() -> damaged(FOLDERS + name));
+  }
+
+  /// The proved content of a piece.
+  ///
+  /// @throws CommandFailed if it is missing or damaged; the next upload then sends it again
+  public byte[] read(Piece piece) throws StorageFailure {
+    return damage.read(piece.sum(), piece.sizeBytes());
+  }
+
+  /// The size of each piece that is stored, by its sum. None is read.
+  public Map<String, Long> storedPieces() throws StorageFailure {
+    var sizes = new HashMap<String, Long>();
+    for (var object : store.list(PIECES)) {
+      var sum = object.key().substring(PIECES.length());
+      if (Bucket.SUM.matcher(sum).matches()) {
+        sizes.put(sum, object.sizeBytes());
+      }
+    }
+    return sizes;
+  }
+
+  /// Begins a new folder.
+  ///
+  /// @param progress says whether to stop
+  /// @throws StorageFailure.Busy while a deletion runs
+  public Upload begin(Progress progress) throws StorageFailure {
+    var lock = BucketLock.take(store, BucketLock.Kind.COPY, clock, random);
+    try {
+      return new Upload(lock, storedPieces(), damage.list(), new Requests(progress));
+    } catch (StorageFailure failure) {
+      try (lock) {
+        throw failure;
+      }
+    }
+  }
+
+  /// Deletes folders, and every piece that no other has, those of broken uploads too. If it fails
+  /// halfway, all other folders are whole and the next call frees the rest.
+  ///
+  /// @throws StorageFailure.Busy while an upload or another deletion runs
+  /// @throws CommandFailed before anything is deleted, if the index of another folder is damaged
+  public void delete(Collection<String> names, Progress progress) throws StorageFailure {
+    try (var lock = BucketLock.take(store, BucketLock.Kind.DELETE, clock, random);
+        var requests = new Requests(progress)) {
+      var garbage = storedPieces().keySet();
+      for (var other : names()) {
+        if (!names.contains(other)) {
+          index(other).files().values().stream()
+              .flatMap(List::stream)
+              .forEach(piece -> garbage.remove(piece.sum()));
+          lock.keep();
+        }
+      }
+      lock.renew();
+      for (var name : names) {
+        store.delete(FOLDERS + name);
+      }
+      int done = 0;
+      for (var sum : garbage) {
+        lock.keep();
+        progress.report("free", done++, garbage.size());
+        requests.submit(() -> {
+          store.delete(PIECES + sum);
+          return () -> {};
+        });
+      }
+      requests.finish();
+      for (var checksum : damage.list()) {
+        if (garbage.contains(checksum)) {
+          damage.clear(checksum);
+        }
+      }
+    }
+  }
+
+  private CommandFailed damaged(String key) {
+    var text =
+        "%s/%s is missing or damaged; remove that object if it is there, and take a new backup"
+            .formatted(store.name(), key);
+    return new StorageFailure.Damaged(text, new StreamCorruptedException(key));
+  }
+
+  /// A folder that is being written. Its pieces stay if it is given up, and are not sent again. For
+  /// one thread.
+  public final class Upload implements AutoCloseable {
+    private final BucketLock lock;
+    private final Map<String, Long> stored;
+    private final Set<String> damaged;
+    private final Requests requests;
+    private final TreeMap<String, List<Piece>> files = new TreeMap<>();
+
+    private Upload(
+        BucketLock lock, Map<String, Long> stored, Set<String> damaged, Requests requests) {
+      stored.keySet().removeAll(damaged);
+      this.damaged = damaged;
+      this.lock = lock;
+      this.stored = stored;
+      this.requests = requests;
+    }
+
+    /// Begins to send a piece, unless the store has it.
+    ///
+    /// @param content 1 to [FolderIndex#PIECE_BYTES]; it must not change any more
+    public Piece send(byte[] content) throws StorageFailure {
+      lock.keep();
+      var piece = new Piece(Sha256.hex(content), content.length);
+      if (!has(piece)) {
+        stored.put(piece.sum(), (long) content.length);
+        requests.submit(() -> {
+          store.put(PIECES + piece.sum(), content);
+          if (damaged.contains(piece.sum())) {
+            damage.clear(piece.sum());
+          }
+          return () -> {};
+        });
+      }
+      return piece;
+    }
+
+    /// Adds a file, and tells whether it could: each piece must be in the store, or [sent][#send].
+    public boolean add(String path, List<Piece> pieces) throws StorageFailure {
+      lock.keep();
+      boolean whole = pieces.stream().allMatch(this::has);
+      if (whole) {
+        files.put(path, new ArrayList<>(pieces));
+      }
+      return whole;
+    }
+
+    /// Waits for all pieces, and then makes the folder appear.
+    public void publish(String name) throws StorageFailure {
+      requests.finish();
+      var index = new FolderIndex(files).encode();
+      if (index.length > FolderIndex.MAX_BYTES) {
+        throw new StorageFailure.Unsupported(
+            "%s has too many pieces for a bucket; take it into a folder".formatted(name));
+      }
+      lock.renew();
+      store.put(FOLDERS + name, index);
+      lock.renew();
+    }
+
+    @Override
+    public void close() throws StorageFailure {
+      try (lock) {
+        requests.close();
+      }
+    }
+
+    private boolean has(Piece piece) {
+      return stored.getOrDefault(piece.sum(), -1L) == piece.sizeBytes();
+    }
+  }
+}

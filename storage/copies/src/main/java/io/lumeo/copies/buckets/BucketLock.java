@@ -1,0 +1,146 @@
+package io.lumeo.copies.buckets;
+
+import io.lumeo.common.json.Records;
+import io.lumeo.copies.buckets.ObjectStore.Listed;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Busy;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
+
+/// Keeps a deletion from freeing chunks that a running copy counts on. Copies share it; a deletion
+/// has it alone. For one thread.
+///
+/// Each holder writes an object and then lists the others', so of two at least one sees the other.
+/// An object that was not renewed for long, by the store's clock, is removed by whomever it
+/// hinders.
+final class BucketLock implements AutoCloseable {
+  static final Duration STALE_AFTER = Duration.ofMinutes(30);
+
+  private static final Duration RENEWED_AFTER = Duration.ofMinutes(5);
+  private static final String LOCKS = "locks/";
+  private static final Pattern KEY =
+      Pattern.compile(LOCKS + "(copy|delete)-[0-9a-f]{16}-\\d{1,10}");
+
+  private final ObjectStore store;
+  private final Kind kind;
+  private final InstantSource clock;
+  private final String stem;
+  private int generation;
+  private Instant renewedAt;
+
+  enum Kind {
+    COPY,
+    DELETE
+  }
+
+  private BucketLock(ObjectStore store, Kind kind, InstantSource clock, long id) {
+    this.store = store;
+    this.kind = kind;
+    this.clock = clock;
+    stem = "%s%s-%016x-".formatted(LOCKS, Records.word(kind), id);
+    renewedAt = clock.instant();
+  }
+
+  /// @throws Busy if another holder is in the way
+  static BucketLock take(ObjectStore store, Kind kind, InstantSource clock, RandomGenerator random)
+      throws StorageFailure {
+    var lock = new BucketLock(store, kind, clock, random.nextLong());
+    store.put(lock.key(), new byte[0]);
+    try {
+      lock.checkOthers();
+      return lock;
+    } catch (StorageFailure failure) {
+      try (lock) {
+        throw failure;
+      }
+    }
+  }
+
+  /// Renews it if that is due.
+  void keep() throws StorageFailure {
+    if (Duration.between(renewedAt, clock.instant()).abs().compareTo(RENEWED_AFTER) >= 0) {
+      renew();
+    }
+  }
+
+  /// Proves that it has been held all the time. The new object is written before the old one is
+  /// looked for: whoever removes the old one later sees the new one.
+  ///
+  /// @throws Busy if somebody took it for stale
+  void renew() throws StorageFailure {
+    var old = key();
+    generation++;
+    renewedAt = clock.instant();
+    store.put(key(), new byte[0]);
+    if (store.get(old, 0).isEmpty()) {
+      throw lost();
+    }
+    store.delete(old);
+  }
+
+  @Override
+  public void close() throws StorageFailure {
+    for (var object : store.list(stem)) { // two, if renewing has failed
+      if (KEY.matcher(object.key()).matches()) {
+        store.delete(object.key());
+      }
+    }
+  }
+
+  private String key() {
+    return stem + generation;
+  }
+
+  /// Looks again after removing stale ones, whose holders may just have renewed them.
+  private void checkOthers() throws StorageFailure {
+    var stale = staleOthers();
+    for (var other : stale) {
+      store.delete(other.key());
+    }
+    var left = stale.isEmpty() ? stale : staleOthers();
+    if (!left.isEmpty()) {
+      throw busy(left.getFirst());
+    }
+  }
+
+  /// Those in the way, which must all be stale.
+  private List<Listed> staleOthers() throws StorageFailure {
+    var all = store.list(LOCKS);
+    var own = all.stream().filter(one -> one.key().equals(key())).findAny().orElseThrow(this::lost);
+    var others =
+        all.stream()
+            .filter(one -> KEY.matcher(one.key()).matches() && !one.equals(own))
+            .filter(one -> kind == Kind.DELETE || isOfDeletion(one))
+            .toList();
+    for (var other : others) {
+      if (Duration.between(other.modifiedAt(), own.modifiedAt()).compareTo(STALE_AFTER) < 0) {
+        throw busy(other);
+      }
+    }
+    return others;
+  }
+
+  private static boolean isOfDeletion(Listed lock) {
+    return lock.key().startsWith(LOCKS + Records.word(Kind.DELETE));
+  }
+
+  private Busy busy(Listed other) {
+    return new Busy(
+        "a %s runs in %s, last heard of at %s; try again when it has ended, or %d minutes after that if it was killed"
+            .formatted(
+                isOfDeletion(other) ? "deletion" : "copy",
+                store.name(),
+                other.modifiedAt(),
+                STALE_AFTER.toMinutes()));
+  }
+
+  private Busy lost() {
+    return new Busy(
+        "this command's lock in %s is gone, as after standing still for %d minutes; run it again"
+            .formatted(store.name(), STALE_AFTER.toMinutes()));
+  }
+}

@@ -1,0 +1,61 @@
+package io.lumeo.copies.buckets;
+
+import io.lumeo.storage.content.Extent;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.stream.Gatherers;
+
+/// What a snapshot holds in one slot of 4 MiB: those of its 64 blocks that are not all zeroes, one
+/// after the other.
+///
+/// @param slot begins at `slot * SLOT_BYTES`
+/// @param blocks bit `i` is set if block `i` is in the chunk
+/// @param sum the SHA-256 of the content, in hexadecimal
+record Chunk(long slot, long blocks, String sum) {
+  static final int BLOCK_BYTES = 64 << 10;
+  static final int SLOT_BYTES = Long.SIZE * BLOCK_BYTES;
+
+  /// How many are read or written through one [io.lumeo.storage.content.VolumeParts]: at most 2,048
+  /// extents, which a host maps as one device.
+  private static final int PER_BATCH = 64;
+
+  /// Where its content lies in a volume of that size.
+  List<Extent> extents(long volumeBytes) {
+    return extents(slot, blocks, volumeBytes);
+  }
+
+  /// Where some blocks of a slot lie. The last block of a volume may be short.
+  static List<Extent> extents(long slot, long blocks, long volumeBytes) {
+    var extents = new ArrayList<Extent>();
+    for (long rest = blocks; rest != 0; rest &= rest - 1) {
+      long block = Long.numberOfTrailingZeros(rest);
+      extents.add(new Extent(slot * SLOT_BYTES + block * BLOCK_BYTES, BLOCK_BYTES));
+    }
+    return Extent.tidy(extents, volumeBytes);
+  }
+
+  /// The blocks that extents touch, by slot.
+  static NavigableMap<Long, Long> blocksOf(List<Extent> extents) {
+    var slots = new TreeMap<Long, Long>();
+    for (var extent : extents) {
+      long last = (extent.end() - 1) / BLOCK_BYTES;
+      for (long block = extent.offset() / BLOCK_BYTES; block <= last; block++) {
+        slots.merge(block / Long.SIZE, 1L << (block % Long.SIZE), (some, more) -> some | more);
+      }
+    }
+    return slots;
+  }
+
+  int lengthBytes(long volumeBytes) {
+    long behind =
+        slot * SLOT_BYTES + (long) (Long.SIZE - Long.numberOfLeadingZeros(blocks)) * BLOCK_BYTES;
+    return (int) ((long) Long.bitCount(blocks) * BLOCK_BYTES - Math.max(0, behind - volumeBytes));
+  }
+
+  static <T> List<List<T>> batches(Collection<T> chunks) {
+    return chunks.stream().gather(Gatherers.<T>windowFixed(PER_BATCH)).toList();
+  }
+}

@@ -1,0 +1,53 @@
+package io.lumeo.copies.buckets;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+
+/// The stored form of a copy's chunks: one entry for each, in ascending order of their slots.
+final class ChunkIndex {
+  /// Bounds the memory that an index takes. They are 4 TiB if all are full.
+  static final int MAX_CHUNKS = 1 << 20;
+
+  private static final int SUM_BYTES = 32;
+
+  /// The slot and the blocks, both big-endian, and the sum.
+  static final int ENTRY_BYTES = 2 * Long.BYTES + SUM_BYTES;
+
+  private ChunkIndex() {}
+
+  static byte[] encode(Collection<Chunk> chunks) {
+    var index = ByteBuffer.allocate(chunks.size() * ENTRY_BYTES);
+    for (var chunk : chunks) {
+      index.putLong(chunk.slot()).putLong(chunk.blocks()).put(HexFormat.of().parseHex(chunk.sum()));
+    }
+    return index.array();
+  }
+
+  /// Reads whole entries.
+  ///
+  /// @return empty if they are out of order, or one has no block or a block behind the volume's end
+  static Optional<List<Chunk>> decode(byte[] bytes, long volumeBytes) {
+    var chunks = new ArrayList<Chunk>();
+    long lastBlock = (volumeBytes - 1) / Chunk.BLOCK_BYTES;
+    long previous = -1;
+    for (var index = ByteBuffer.wrap(bytes); index.hasRemaining(); ) {
+      long slot = index.getLong();
+      long blocks = index.getLong();
+      var sum = new byte[SUM_BYTES];
+      index.get(sum);
+      if (slot <= previous
+          || slot > lastBlock / Long.SIZE
+          || blocks == 0
+          || (slot + 1) * Long.SIZE - 1 - Long.numberOfLeadingZeros(blocks) > lastBlock) {
+        return Optional.empty();
+      }
+      chunks.add(new Chunk(slot, blocks, HexFormat.of().formatHex(sum)));
+      previous = slot;
+    }
+    return Optional.of(chunks);
+  }
+}

@@ -1,0 +1,65 @@
+package io.lumeo.copies.buckets;
+
+import io.lumeo.common.Sha256;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/// The stored form of one of the [BucketFolders]: the pieces of each file, as lines of text.
+///
+/// @param files by their paths in the folder
+public record FolderIndex(SortedMap<String, List<Piece>> files) {
+  /// Of a piece, unless it is the last of its file.
+  public static final int PIECE_BYTES = 8 << 20;
+
+  /// Bounds the memory that an index takes. Its pieces are about 20 TiB if all are full.
+  static final int MAX_BYTES = 256 << 20;
+
+  private static final String HEAD = "lumeo folder 1\n";
+  private static final int SUM_LINE_LENGTH = 65;
+  private static final Pattern FILE = Pattern.compile("file (\\p{Graph}{1,200})");
+  private static final Pattern PIECE = Pattern.compile("([0-9a-f]{64}) ([1-9]\\d{0,6})");
+
+  /// Consecutive bytes of a file.
+  ///
+  /// @param sum their SHA-256, in hexadecimal
+  public record Piece(String sum, int sizeBytes) {}
+
+  byte[] encode() {
+    var text = new StringBuilder(HEAD);
+    files.forEach((path, pieces) -> {
+      text.append("file ").append(path).append('\n');
+      pieces.forEach(it -> text.append(it.sum()).append(' ').append(it.sizeBytes()).append('\n'));
+    });
+    return (text + Sha256.hex(text.toString()) + "\n").getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /// Empty unless it is well-formed and has its sum.
+  static Optional<FolderIndex> decode(byte[] bytes) {
+    var text = new String(bytes, StandardCharsets.US_ASCII);
+    var body = text.substring(0, Math.max(0, text.length() - SUM_LINE_LENGTH));
+    if (!body.startsWith(HEAD) || !text.endsWith(Sha256.hex(body) + "\n")) {
+      return Optional.empty();
+    }
+    var files = new TreeMap<String, List<Piece>>();
+    List<Piece> pieces = null;
+    for (var lines = body.lines().skip(1).iterator(); lines.hasNext(); ) {
+      var line = lines.next();
+      var file = FILE.matcher(line);
+      var piece = PIECE.matcher(line);
+      if (file.matches()) {
+        pieces = new ArrayList<>();
+        files.put(file.group(1), pieces);
+      } else if (pieces != null && piece.matches()) {
+        pieces.add(new Piece(piece.group(1), Integer.parseInt(piece.group(2))));
+      } else {
+        return Optional.empty();
+      }
+    }
+    return Optional.of(new FolderIndex(files));
+  }
+}

@@ -1,0 +1,348 @@
+package io.lumeo.copies.buckets;
+
+import io.lumeo.common.text.Words;
+import io.lumeo.copies.buckets.ObjectStore.Listed;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Cancelled;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageFailure.Denied;
+import io.lumeo.storage.StorageFailure.InvalidArgument;
+import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageFailure.Unreachable;
+import java.io.IOException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.xml.stream.XMLStreamException;
+import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.retries.StandardRetryStrategy;
+import software.amazon.awssdk.retries.api.BackoffStrategy;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.DeleteObjectRequest;
+import software.amazon.awssdk.services.s3.model.GetObjectRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+
+/// An [ObjectStore] in a bucket of any S3 server, on the AWS SDK. The server is not trusted:
+/// responses are bounded in size and time. Thread-safe.
+public final class S3Store implements ObjectStore, AutoCloseable {
+  private static final int ATTEMPTS = 7;
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final int SLOWEST_BYTES_PER_SECOND = 32 << 10;
+  private static final int MAX_ERROR_BYTES = 64 << 10;
+  private static final int MAX_PAGE_BYTES = 4 << 20;
+
+  /// Of a thousand objects each.
+  private static final int MAX_PAGES = 5_000;
+
+  /// Bounds the memory of a listing, whatever its keys are like.
+  private static final long MAX_LISTING_BYTES = 2L << 30;
+
+  /// The heap that a listed object takes besides its key.
+  private static final int LISTED_BYTES = 100;
+
+  private static final Set<Integer> RETRIED_STATUSES = Set.of(408, 429, 500, 502, 503, 504);
+  private static final Set<String> RETRIED_CODES =
+      Set.of(
+          "RequestTimeout",
+          "RequestTimeTooSkewed",
+          "OperationAborted",
+          "BadDigest",
+          "XAmzContentSHA256Mismatch");
+
+  private final BucketUrl place;
+  private final S3Client client;
+  private final Duration timeout;
+
+  /// @param timeout of one attempt, not counting the time that its bytes take on a slow link
+  S3Store(BucketUrl place, AwsVariables variables, BackoffStrategy backoff, Duration timeout)
+      throws InvalidArgument {
+    this.place = place;
+    this.timeout = timeout;
+    var retries =
+        StandardRetryStrategy.builder()
+            .useClientDefaults(false)
+            .maxAttempts(ATTEMPTS)
+            .backoffStrategy(backoff)
+            .throttlingBackoffStrategy(backoff)
+            .circuitBreakerEnabled(false)
+            .retryOnException(S3Store::isTransient)
+            .build();
+    try {
+      client =
+          variables
+              .clientBuilder()
+              // Content-MD5 is the one checksum that every S3 server verifies.
+              .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+              .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+              .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
+              .overrideConfiguration(
+                  all -> all.retryStrategy(retries).addExecutionInterceptor(new ResponseLimit()))
+              .build();
+    } catch (SdkException | IllegalArgumentException e) {
+      throw new InvalidArgument(
+          "the AWS configuration is invalid (%s); correct the profile or the AWS_* variables"
+              .formatted(describe(e)));
+    }
+  }
+
+  /// Creates a client. Nothing is sent yet.
+  ///
+  /// @param environment the variables that take precedence over the AWS profile
+  /// @throws InvalidArgument if a variable or the profile is malformed
+  public static S3Store open(BucketUrl place, Function<String, Optional<String>> environment)
+      throws InvalidArgument {
+    var backoff =
+        BackoffStrategy.exponentialDelayHalfJitter(Duration.ofMillis(250), Duration.ofSeconds(20));
+    return new S3Store(place, new AwsVariables(environment), backoff, TIMEOUT);
+  }
+
+  @Override
+  public String name() {
+    return place.toString();
+  }
+
+  @Override
+  public void put(String key, byte[] content) throws StorageFailure {
+    var request =
+        PutObjectRequest.builder()
+            .bucket(place.bucket())
+            .key(place.prefix() + key)
+            .contentMD5(md5(content))
+            .overrideConfiguration(limits(content.length, 0));
+    try {
+      client.putObject(request.build(), RequestBody.fromBytes(content));
+    } catch (RuntimeException e) {
+      throw failure("write " + key, e);
+    }
+  }
+
+  @Override
+  public Optional<byte[]> get(String key, int maxBytes) throws StorageFailure {
+    var request =
+        GetObjectRequest.builder()
+            .bucket(place.bucket())
+            .key(place.prefix() + key)
+            .overrideConfiguration(limits(0, maxBytes));
+    try {
+      var content = client.getObjectAsBytes(request.build()).asByteArrayUnsafe();
+      if (content.length > maxBytes) {
+        throw new ResponseLimit.ExceededException();
+      }
+      return Optional.of(content);
+    } catch (NoSuchKeyException _) {
+      return Optional.empty();
+    } catch (RuntimeException e) {
+      throw failure("read " + key, e);
+    }
+  }
+
+  @Override
+  public List<Listed> list(String prefix) throws StorageFailure {
+    var whole = place.prefix() + prefix;
+    var objects = new ArrayList<Listed>();
+    var request =
+        ListObjectsV2Request.builder()
+            .bucket(place.bucket())
+            .prefix(whole)
+            .overrideConfiguration(limits(0, MAX_PAGE_BYTES));
+    long bytes = 0;
+    for (int pages = 0; pages < MAX_PAGES && bytes < MAX_LISTING_BYTES; pages++) {
+      var page = page(request.build());
+      for (var object : page.contents()) {
+        if (object.key() == null || object.size() == null || object.lastModified() == null) {
+          throw noListing("an object has no key, size or time");
+        }
+        if (!object.key().startsWith(whole)) {
+          throw noListing("it has a key that was not asked for");
+        }
+        var key = object.key().substring(place.prefix().length());
+        bytes += LISTED_BYTES + 2L * key.length();
+        objects.add(new Listed(key, object.size(), object.lastModified()));
+      }
+      // The SDK's paginator would accept a listing that is cut short, and chunks in use would be
+      // freed.
+      if (Boolean.FALSE.equals(page.isTruncated())) {
+        return objects;
+      }
+      if (page.nextContinuationToken() == null) {
+        throw noListing("it has neither an end nor a continuation token");
+      }
+      request.continuationToken(page.nextContinuationToken());
+    }
+    throw new CommandFailed(
+        "the listing of %s/%s has not ended after %d objects; use another prefix"
+            .formatted(name(), prefix, objects.size()));
+  }
+
+  @Override
+  public void delete(String key) throws StorageFailure {
+    var request =
+        DeleteObjectRequest.builder()
+            .bucket(place.bucket())
+            .key(place.prefix() + key)
+            .overrideConfiguration(limits(0, 0));
+    try {
+      client.deleteObject(request.build());
+    } catch (NoSuchKeyException _) {
+      // It is already gone.
+    } catch (RuntimeException e) {
+      throw failure("delete " + key, e);
+    }
+  }
+
+  /// Closes the connections.
+  @Override
+  public void close() {
+    client.close();
+  }
+
+  private ListObjectsV2Response page(ListObjectsV2Request request) throws StorageFailure {
+    try {
+      return client.listObjectsV2(request);
+    } catch (RuntimeException e) {
+      throw failure("list objects", e);
+    }
+  }
+
+  private AwsRequestOverrideConfiguration limits(long sentBytes, int maxBytes) {
+    int limit = Math.max(maxBytes, MAX_ERROR_BYTES);
+    return AwsRequestOverrideConfiguration.builder()
+        .putExecutionAttribute(ResponseLimit.MAX_BYTES, limit)
+        .apiCallAttemptTimeout(
+            timeout.plusSeconds((sentBytes + maxBytes) / SLOWEST_BYTES_PER_SECOND))
+        .build();
+  }
+
+  private static String md5(byte[] content) {
+    try {
+      return Base64.getEncoder().encodeToString(MessageDigest.getInstance("MD5").digest(content));
+    } catch (NoSuchAlgorithmException e) {
+      throw new AssertionError("every JDK has MD5", e);
+    }
+  }
+
+  private StorageFailure failure(String action, RuntimeException error) {
+    var failed = "cannot %s in %s: ".formatted(action, name());
+    if (Thread.currentThread().isInterrupted()) {
+      return new Cancelled(failed + "interrupted");
+    }
+    if (error instanceof S3Exception response) {
+      return refusal(failed, response);
+    }
+    var causes = causes(error);
+    var reason = describe(causes.getLast());
+    if (causes.stream().anyMatch(ResponseLimit.ExceededException.class::isInstance)) {
+      return new StorageFailure.Damaged(
+          failed + "the response is larger than Lumeo has written; find out who else writes there");
+    }
+    if (isUntrusted(error)) {
+      return new Denied(
+          failed
+              + "the server's certificate is not trusted (%s); if its CA is your own, name its PEM file in AWS_CA_BUNDLE"
+                  .formatted(reason));
+    }
+    if (isTransient(error)) {
+      return new Unreachable(
+          failed + reason + "; check AWS_ENDPOINT_URL and the network, then try again");
+    }
+    if (causes.stream().anyMatch(XMLStreamException.class::isInstance)) {
+      return noListing(reason);
+    }
+    return new Denied(
+        failed
+            + reason
+            + "; export AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or choose a profile with AWS_PROFILE");
+  }
+
+  /// Unlike the SDK's default, this retries a damaged upload, and not an untrusted certificate.
+  private static boolean isTransient(Throwable error) {
+    if (error instanceof S3Exception response) {
+      return RETRIED_STATUSES.contains(response.statusCode())
+          || RETRIED_CODES.contains(code(response));
+    }
+    return !isUntrusted(error)
+        && causes(error).stream()
+            .anyMatch(e -> e instanceof IOException || e instanceof ApiCallAttemptTimeoutException);
+  }
+
+  private static boolean isUntrusted(Throwable error) {
+    return causes(error).stream()
+        .anyMatch(
+            e -> e instanceof CertificateException || e instanceof SSLPeerUnverifiedException);
+  }
+
+  private static List<Throwable> causes(Throwable error) {
+    return Stream.iterate(error, Objects::nonNull, Throwable::getCause).toList();
+  }
+
+  private static String describe(Throwable error) {
+    return Words.printable(
+        Objects.requireNonNullElse(error.getMessage(), "the connection was closed"));
+  }
+
+  /// Empty if the response has none, as that of a proxy.
+  private static String code(S3Exception response) {
+    var code = response.awsErrorDetails().errorCode();
+    return code != null && code.matches("[A-Za-z0-9.]{1,64}") ? code : "";
+  }
+
+  /// Leaves out the server's message, which can repeat the request with its session token.
+  private static StorageFailure refusal(String failed, S3Exception response) {
+    var said =
+        failed
+            + "the server answers %d %s".formatted(response.statusCode(), code(response)).strip()
+            + "; ";
+    if (isTransient(response) && !response.isClockSkewException()) {
+      return new Unreachable(
+          said + "it has failed %d times, so try again later".formatted(ATTEMPTS));
+    }
+    return switch (code(response)) {
+      case "NoSuchBucket" -> new NotFound(said + "make the bucket first, with any S3 client");
+      case "InvalidAccessKeyId" ->
+          new Denied(said + "check AWS_ACCESS_KEY_ID and AWS_ENDPOINT_URL");
+      case "SignatureDoesNotMatch" -> new Denied(said + "check AWS_SECRET_ACCESS_KEY");
+      case "ExpiredToken", "InvalidToken" ->
+          new Denied(said + "renew AWS_SESSION_TOKEN and its key");
+      case "RequestTimeTooSkewed" -> new Denied(said + "set this machine's clock");
+      case "AccessDenied" -> new Denied(said + "use a key that may do so below this prefix");
+      case "PermanentRedirect", "TemporaryRedirect", "AuthorizationHeaderMalformed" ->
+          new InvalidArgument(
+              said
+                  + "set AWS_REGION to "
+                  + Words.printable(
+                      response
+                          .awsErrorDetails()
+                          .sdkHttpResponse()
+                          .firstMatchingHeader("x-amz-bucket-region")
+                          .orElse("the bucket's")));
+      case "InvalidObjectState" -> new CommandFailed(said + "bring it back from the archive first");
+      case "" -> new CommandFailed(said + "check that AWS_ENDPOINT_URL names an S3");
+      default -> new CommandFailed(said + "look that up in the provider's manual");
+    };
+  }
+
+  private CommandFailed noListing(String why) {
+    return new CommandFailed(
+        "the answer of %s is no listing (%s); check that AWS_ENDPOINT_URL names an S3"
+            .formatted(name(), why));
+  }
+}

@@ -1,0 +1,2 @@
+/// Backups of snapshots and directories in an S3 bucket.
+package io.lumeo.copies.buckets;

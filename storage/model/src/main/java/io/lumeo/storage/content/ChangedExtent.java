@@ -1,0 +1,48 @@
+package io.lumeo.storage.content;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// A byte range in which two snapshots may differ.
+///
+/// @param kind what has become of it
+public record ChangedExtent(long offset, long lengthBytes, Kind kind) {
+
+  /// The kind of change to an extent.
+  public enum Kind {
+    /// It has to be read from the snapshot.
+    WRITTEN,
+    /// It held something before, and reads as zeroes in the snapshot.
+    EMPTIED
+  }
+
+  /// The first byte behind it.
+  public long end() {
+    return offset + lengthBytes;
+  }
+
+  /// The extents of a delta, in ascending order.
+  public static List<ChangedExtent> of(Delta delta) {
+    return Stream.concat(of(delta.written(), Kind.WRITTEN), of(delta.emptied(), Kind.EMPTIED))
+        .sorted(Comparator.comparingLong(ChangedExtent::offset))
+        .toList();
+  }
+
+  private static Stream<ChangedExtent> of(List<Extent> extents, Kind kind) {
+    return extents.stream()
+        .map(extent -> new ChangedExtent(extent.offset(), extent.lengthBytes(), kind));
+  }
+
+  /// The reverse of [#of(Delta)].
+  public static Delta delta(List<ChangedExtent> changes) {
+    return new Delta(extents(changes, Kind.WRITTEN), extents(changes, Kind.EMPTIED));
+  }
+
+  private static List<Extent> extents(List<ChangedExtent> changes, Kind kind) {
+    return changes.stream()
+        .filter(change -> change.kind() == kind)
+        .map(change -> new Extent(change.offset(), change.lengthBytes()))
+        .toList();
+  }
+}

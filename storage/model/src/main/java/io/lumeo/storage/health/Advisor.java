@@ -1,0 +1,492 @@
+package io.lumeo.storage.health;
+
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.Capability;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Recommends changes, for the doctor and for alerts. Each is planned first: what the planner
+/// accepts becomes a command, and what it refuses becomes a sentence with its reason. What is so
+/// already gives no advice.
+///
+/// Changes nothing. As safe for use by several threads as its planning is.
+public final class Advisor {
+  /// An extension adds at least this part of what is there: a fifth.
+  private static final int STEP_DIVISOR = 5;
+
+  /// An extension leaves the used share this far below its limit, so that the alert ends.
+  private static final double HEADROOM = 0.05;
+
+  /// Sizes are multiples of this where no group has extents.
+  private static final long OWN_UNIT_BYTES = 1 << 20;
+
+  private final Inventory inventory;
+  private final Planning planning;
+  private final List<String> options;
+  private final Map<String, SnapshotSpace> spaces;
+  private final HostShell shell;
+  private final Map<ProblemCode, Double> limits;
+
+  /// Plans a change, as [io.lumeo.storage.StorageSystem#preview] does.
+  @FunctionalInterface
+  public interface Planning {
+    Plan plan(Change change) throws StorageFailure;
+  }
+
+  /// An advisor for one look at one system.
+  ///
+  /// @param options the words by which a command finds the system, `--host` or `--dir` first
+  public Advisor(Inventory inventory, Planning planning, List<String> options) {
+    this(inventory, planning, options, Map.of(), HostShell.LOCAL, Map.of());
+  }
+
+  private Advisor(
+      Inventory inventory,
+      Planning planning,
+      List<String> options,
+      Map<String, SnapshotSpace> spaces,
+      HostShell shell,
+      Map<ProblemCode, Double> limits) {
+    this.limits = limits;
+    this.shell = shell;
+    this.spaces = spaces;
+    this.inventory = inventory;
+    this.planning = planning;
+    this.options = List.copyOf(options);
+  }
+
+  /// The same, which also recommends deleting the snapshot that frees most.
+  ///
+  /// @param counted what snapshots hold alone, by their uuids
+  public Advisor withSpaces(Map<String, SnapshotSpace> counted) {
+    return new Advisor(inventory, planning, options, counted, shell, limits);
+  }
+
+  /// The same for a host whose own tools are run through this shell.
+  public Advisor withShell(HostShell other) {
+    return new Advisor(inventory, planning, options, spaces, other, limits);
+  }
+
+  /// The same, whose extensions are large enough to bring usage below these limits.
+  ///
+  /// @param usedShares 0 to 1, by the problem that begins there, such as
+  ///   [ProblemCode#POOL_DATA_FULL]
+  public Advisor withUsageLimits(Map<ProblemCode, Double> usedShares) {
+    return new Advisor(inventory, planning, options, spaces, shell, Map.copyOf(usedShares));
+  }
+
+  /// How the tools of its host are run.
+  public HostShell shell() {
+    return shell;
+  }
+
+  /// What it advises on.
+  public Inventory inventory() {
+    return inventory;
+  }
+
+  /// The command for a change, or why it cannot be made now.
+  ///
+  /// @throws IllegalArgumentException if it is accepted, and of a kind that nothing recommends
+  public List<Remedy> propose(Change change) {
+    try {
+      return planning.plan(change).isEmpty() ? List.of() : List.of(command(change));
+    } catch (StorageFailure refusal) {
+      return List.of(refused(refusal));
+    }
+  }
+
+  /// Enough data space for a pool, or as much as fits. Deleting frees nothing by itself, so whoever
+  /// has a full pool or something in its trash is told how to free space at once, with the command
+  /// that purges what is known to free most, or else the one that counts.
+  public List<Remedy> extendData(Pool pool) {
+    long size = pool.data().sizeBytes();
+    var advice =
+        new ArrayList<>(
+            extend(
+                pool,
+                size,
+                size / STEP_DIVISOR,
+                shortfallBytes(pool.data(), limit(ProblemCode.POOL_DATA_FULL, pool)),
+                bytes -> new Change.ExtendPoolData(pool.uuid(), bytes)));
+    var trash =
+        volumesOf(pool)
+            .filter(NameResolver::isTrashed)
+            .filter(it -> it.data() == null || it.data().usedBytes() > 0)
+            .toList();
+    if (!trash.isEmpty()) {
+      advice.add(
+          Remedy.manual(
+              "What is in the trash still holds space: purge it, or delete with --now to free space at once."));
+    } else if (pool.health().state() == Health.State.OUT_OF_SPACE) {
+      advice.add(
+          Remedy.manual("Delete with --now to free space at once, or it goes to the trash."));
+    }
+    purge(trash).ifPresent(advice::add);
+    return List.copyOf(advice);
+  }
+
+  /// What a volume has mapped says nothing of what its purge frees if it may share those blocks.
+  private Optional<Remedy> purge(List<Volume> trash) {
+    var origins =
+        inventory.volumes().stream()
+            .flatMap(it -> Stream.ofNullable(it.origin()))
+            .collect(Collectors.toSet());
+    var known =
+        trash.stream()
+            .filter(it -> countedBytes(it).isPresent() || !mayShare(it, origins))
+            .toList();
+    return best(
+            known.stream().filter(it -> countedBytes(it).orElse(1L) > 0),
+            it -> countedBytes(it).orElseGet(() -> it.data() == null ? 0 : it.data().usedBytes()),
+            it -> new Change.Delete(it.uuid(), true))
+        .or(() ->
+            known.size() < trash.size()
+                ? Optional.of(targeted(RemedyAction.MEASURE_TRASH.of().readOnly()))
+                : Optional.empty());
+  }
+
+  private static boolean mayShare(Volume volume, Set<String> origins) {
+    return volume.isSnapshot()
+        || volume.origin() != null
+        || volume.tags().contains(OwnTags.CLONE)
+        || origins.contains(volume.uuid());
+  }
+
+  /// All ways to more free data space in a pool: extend it, trim the file system that returns most,
+  /// delete at once what frees most.
+  public List<Remedy> makeRoom(Pool pool) {
+    var advice = new ArrayList<>(extendData(pool));
+    bestOfPool(pool, Advisor::trimmableBytes, it -> new Change.Trim(it.uuid()))
+        .ifPresent(advice::add);
+    bestOfPool(pool, this::expendableBytes, it -> new Change.Delete(it.uuid()))
+        .ifPresent(advice::add);
+    return List.copyOf(advice);
+  }
+
+  /// The deletion of the snapshot that frees most of a pool; nothing if none frees much. That of a
+  /// policy is left to its retention.
+  public List<Remedy> deleteLargestSnapshot(Pool pool) {
+    return bestOfPool(
+            pool,
+            it -> OwnTags.isOfPolicy(it.tags()) ? 0 : expendableBytes(it),
+            it -> new Change.Delete(it.uuid()))
+        .stream()
+        .toList();
+  }
+
+  /// The deletion of a volume's oldest snapshot that may go: never its newest, nor that of a
+  /// policy.
+  public List<Remedy> deleteOldestSnapshot(Volume origin) {
+    return best(
+            inventory.snapshotsOf(origin.uuid()).stream()
+                .filter(it -> !NameResolver.isTrashed(it) && !OwnTags.isOfPolicy(it.tags()))
+                .filter(this::hasNewer),
+            it -> -Objects.requireNonNull(it.createdAt()).toEpochMilli(),
+            it -> new Change.Delete(it.uuid()))
+        .stream()
+        .toList();
+  }
+
+  /// Leaves out what gains less than a hundredth of the pool.
+  private Optional<Remedy> bestOfPool(
+      Pool pool, ToLongFunction<Volume> gainBytes, Function<Volume, Change> change) {
+    long least = pool.data().sizeBytes() / 100;
+    return best(volumesOf(pool).filter(it -> gainBytes.applyAsLong(it) > least), gainBytes, change);
+  }
+
+  /// The accepted change that gains most.
+  private Optional<Remedy> best(
+      Stream<Volume> volumes, ToLongFunction<Volume> gainBytes, Function<Volume, Change> change) {
+    return volumes
+        .sorted(Comparator.comparingLong(gainBytes).reversed())
+        .map(change)
+        .filter(this::isAccepted)
+        .findFirst()
+        .map(this::command);
+  }
+
+  /// What a volume has mapped and its file system does not use.
+  private static long trimmableBytes(Volume volume) {
+    var mapped = volume.data();
+    var used = volume.fileSystem() == null ? null : volume.fileSystem().usage();
+    return mapped == null || used == null || !volume.can(Capability.TRIM)
+        ? 0
+        : mapped.usedBytes() - used.usedBytes();
+  }
+
+  /// What deleting a snapshot frees. The newest snapshot of a volume is never offered.
+  private long expendableBytes(Volume volume) {
+    var space = spaces.get(volume.uuid());
+    long bytes =
+        space != null && volume.isSnapshot() && !NameResolver.isTrashed(volume)
+            ? space.uniqueBytes()
+            : 0;
+    return bytes > 0 && hasNewer(volume) ? bytes : 0;
+  }
+
+  /// What a volume holds alone, if its system or the agent has counted that.
+  private Optional<Long> countedBytes(Volume volume) {
+    return Optional.ofNullable(volume.attributes().exclusiveBytes())
+        .or(() -> Optional.ofNullable(spaces.get(volume.uuid())).map(SnapshotSpace::uniqueBytes));
+  }
+
+  private boolean hasNewer(Volume snapshot) {
+    var made = snapshot.createdAt();
+    return made != null
+        && inventory.snapshotsOf(String.valueOf(snapshot.origin())).stream()
+            .filter(other -> OwnTags.trashedNameIn(other.tags()).isEmpty())
+            .anyMatch(other -> other.createdAt() != null && other.createdAt().isAfter(made));
+  }
+
+  /// Twice the metadata space for a pool, or as much as fits: it is small, and worst when full.
+  public List<Remedy> extendMetadata(Pool pool) {
+    long size = sizeBytes(pool.metadata());
+    return extend(
+        pool,
+        size,
+        size,
+        shortfallBytes(pool.metadata(), limit(ProblemCode.POOL_METADATA_FULL, pool)),
+        bytes -> new Change.ExtendPoolMetadata(pool.uuid(), bytes));
+  }
+
+  /// More of what a pool that takes no writes has run out of. One that is read-only for another
+  /// reason than its metadata being full is to be checked.
+  public List<Remedy> extendWhatIsFull(Pool pool) {
+    var metadata = pool.metadata();
+    if (pool.health().state() == Health.State.OUT_OF_SPACE
+        && (metadata == null || pool.data().ratio() >= metadata.ratio())) {
+      return makeRoom(pool);
+    }
+    boolean isFull =
+        pool.health().state() == Health.State.OUT_OF_SPACE
+            || (pool.traits().hiddenMetadataReserve()
+                && metadata != null
+                && metadata.ratio() >= 0.5);
+    return isFull ? extendMetadata(pool) : check(pool);
+  }
+
+  /// Enough space for a volume and its file system, or as much as fits.
+  public List<Remedy> extendVolume(Volume volume) {
+    long size = volume.sizeBytes();
+    var files = volume.fileSystem() == null ? null : volume.fileSystem().usage();
+    // A file system keeps a part of the added space for itself too.
+    double overhead = Math.max(1, (double) size / Math.max(1, sizeBytes(files)));
+    return extend(
+        poolOf(volume),
+        size,
+        size / STEP_DIVISOR,
+        Math.round(overhead * shortfallBytes(files, limit(ProblemCode.FILE_SYSTEM_FULL))),
+        bytes -> new Change.ExtendVolume(volume.uuid(), bytes, Change.WithFileSystem.GROW));
+  }
+
+  /// Enough space for the store of a classic snapshot, or as much as fits.
+  public List<Remedy> extendStore(Volume snapshot) {
+    return extendStore(snapshot, sizeBytes(snapshot.data()) / STEP_DIVISOR);
+  }
+
+  /// At least so many bytes more for the store, or as many as fit. A snapshot that is lost is to be
+  /// removed.
+  public List<Remedy> extendStore(Volume snapshot, long moreBytes) {
+    return snapshot.health().state() == Health.State.INVALID
+        ? remove(snapshot)
+        : extend(
+            poolOf(snapshot),
+            sizeBytes(snapshot.data()),
+            moreBytes,
+            shortfallBytes(snapshot.data(), limit(ProblemCode.SNAPSHOT_FULL)),
+            bytes -> new Change.ExtendSnapshotStore(snapshot.uuid(), bytes));
+  }
+
+  /// Another device for a pool: one that is free, if there is one.
+  public List<Remedy> addDevice(Pool group) {
+    var advice =
+        inventory.devices().stream()
+            .filter(device -> device.pool().isEmpty() && !device.missing())
+            .map(device -> new Change.AddDevices(group.uuid(), List.of(device.path())))
+            .filter(this::isAccepted)
+            .findFirst()
+            .map(this::command);
+    return List.of(advice.orElseGet(() -> named(group.traits().remedies().addSpace(), group)));
+  }
+
+  /// The next step towards the removal of a volume: into the trash, or out of it for good. A
+  /// classic snapshot is not kept there, as it would go on slowing its origin.
+  public List<Remedy> remove(Volume volume) {
+    if (poolOf(volume).traits().foreignVolumes() && !volume.tags().contains(OwnTags.MANAGED)) {
+      return List.of(
+          Remedy.manual(
+              "Lumeo did not make %s; if it is no longer needed, remove it with the tool that did."
+                  .formatted(inventory.nameOf(volume))));
+    }
+    var purge = new Change.Purge(volume.uuid());
+    if (OwnTags.trashedUntilIn(volume.tags()).isPresent() && isAccepted(purge)) {
+      return List.of(command(purge));
+    }
+    boolean classic = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
+    return propose(
+        new Change.Trash(volume.uuid(), classic ? Duration.ZERO : Change.Trash.USUAL_TIME));
+  }
+
+  /// The repair of a pool that has failed, or its check if its driver has no command to repair it.
+  public List<Remedy> repair(Pool pool) {
+    var repair = new Change.RepairPoolMetadata(pool.uuid());
+    return pool.traits().remedies().actions().containsKey(repair.kind())
+        ? propose(repair)
+        : check(pool);
+  }
+
+  /// The check of a pool's metadata. No plan does that: all that uses the pool has to stop first.
+  public List<Remedy> check(Pool pool) {
+    var remedies = pool.traits().remedies();
+    var how = named(Remedy.manual(remedies.check()), pool);
+    var command = remedies.checkCommand();
+    return command == null ? List.of(how) : List.of(how, targeted(command));
+  }
+
+  /// Where to read why a pool or one of its volumes has failed; nothing if its driver has no log.
+  public List<Remedy> log(Pool pool) {
+    var command = pool.traits().remedies().logCommand();
+    return command == null ? List.of() : List.of(look(command));
+  }
+
+  /// A third-party command that changes nothing, run on the system's host.
+  public Remedy look(String command) {
+    return targeted(Remedy.look(command));
+  }
+
+  /// A copy of the remedy whose command reaches this system.
+  public Remedy targeted(Remedy remedy) {
+    return new CommandTarget(options, shell).applyTo(remedy);
+  }
+
+  private double limit(ProblemCode code) {
+    return limits.getOrDefault(code, 1.0);
+  }
+
+  /// A pool that refuses snapshots above its autoextend threshold must get below that too.
+  private double limit(ProblemCode code, Pool pool) {
+    var self = pool.traits().snapshotLimits() == null ? null : pool.selfExtension();
+    return Math.min(limit(code), self == null ? 1 : self.thresholdPercent() / 100.0);
+  }
+
+  /// The bytes to add for the used share to be clearly below `limit`; negative if it is already.
+  private static long shortfallBytes(@Nullable Usage usage, double limit) {
+    return usage == null
+        ? 0
+        : Math.round(usage.usedBytes() / Math.max(limit - HEADROOM, limit / 2)) - usage.sizeBytes();
+  }
+
+  /// The largest extension, up to the larger of `stepBytes` and `neededBytes`, that is accepted.
+  /// Only the planner knows what reserve, stripes, mirrors and the spare take, so the size is found
+  /// by bisection.
+  private List<Remedy> extend(
+      Pool pool, long nowBytes, long stepBytes, long neededBytes, LongFunction<Change> to) {
+    var group = Optional.ofNullable(pool.parent()).flatMap(inventory::pool).orElse(pool);
+    boolean isGroup = !group.isThin();
+    long unit = isGroup ? Math.max(1, group.unitBytes()) : OWN_UNIT_BYTES;
+    long fits = Math.ceilDiv(nowBytes, unit) + 1;
+    try {
+      planning.plan(to.apply(fits * unit));
+    } catch (StorageFailure refusal) {
+      var advice = new ArrayList<>(List.of(refused(refusal)));
+      if (refusal instanceof StorageFailure.OutOfSpace) {
+        advice.addAll(addDevice(group));
+      }
+      return List.copyOf(advice);
+    }
+    long most = Math.ceilDiv(nowBytes + Math.max(stepBytes, neededBytes), unit);
+    for (long tried = most; fits < most; tried = Math.ceilDiv(fits + most, 2)) {
+      if (isAccepted(to.apply(tried * unit))) {
+        fits = tried;
+      } else {
+        most = tried - 1;
+      }
+    }
+    var advice = new ArrayList<>(propose(to.apply(fits * unit)));
+    if (fits * unit < nowBytes + neededBytes) {
+      advice.add(
+          Remedy.manual(
+              "No larger size is possible now, and usage stays near or above the threshold; free or add space too."));
+    }
+    return List.copyOf(advice);
+  }
+
+  private Stream<Volume> volumesOf(Pool pool) {
+    return inventory.volumes().stream().filter(volume -> volume.dataPool().equals(pool.uuid()));
+  }
+
+  private Remedy named(Remedy remedy, Pool pool) {
+    return remedy.withInstruction(remedy.instruction().replace("{name}", inventory.nameOf(pool)));
+  }
+
+  private boolean isAccepted(Change change) {
+    try {
+      planning.plan(change);
+      return true;
+    } catch (StorageFailure refusal) {
+      // The caller tries something else, and tells why if that is refused too.
+      return false;
+    }
+  }
+
+  private Remedy command(Change change) {
+    // The option that names the system becomes part of the address.
+    var rest = new ArrayList<>(options);
+    var system = "";
+    if (!rest.isEmpty() && List.of("--host", "--dir").contains(rest.getFirst())) {
+      boolean isFolder = rest.removeFirst().equals("--dir");
+      system = isFolder ? Address.systemOf(Path.of(rest.removeFirst())) : rest.removeFirst();
+    }
+    return new ChangeRemedies(inventory, system).of(change).withOptions(rest);
+  }
+
+  /// Explains a refusal. A complete command at its end is directed at this system; mere mentions of
+  /// commands are left out.
+  private Remedy refused(StorageFailure refusal) {
+    var problem = refusal.problem();
+    var why =
+        Remedy.appendTo(
+            "It cannot be mended now: " + problem.detail(),
+            problem.remedies().stream().filter(it -> it.action() == RemedyAction.NONE).toList());
+    return problem.remedies().stream()
+        .filter(Remedy::endsWithCommand)
+        .findFirst()
+        .map(it -> targeted(it).withInstruction(why + "; " + it.instruction()))
+        .orElseGet(() -> Remedy.manual(why + "."));
+  }
+
+  private Pool poolOf(Volume volume) {
+    return inventory.pool(volume.pool()).orElseThrow();
+  }
+
+  private static long sizeBytes(@Nullable Usage usage) {
+    return usage == null ? 0 : usage.sizeBytes();
+  }
+}

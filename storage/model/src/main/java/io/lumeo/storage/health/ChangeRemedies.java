@@ -1,0 +1,157 @@
+package io.lumeo.storage.health;
+
+import io.lumeo.common.text.Units;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.Address;
+import io.lumeo.storage.naming.NameResolver;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.plan.Change;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/// Converts between a [Change] and the [Remedy] that recommends it. Sizes are absolute, so a remedy
+/// that is applied twice extends once.
+///
+/// @param system the SYSTEM of the addresses in the remedy; empty for the default system
+public record ChangeRemedies(Inventory inventory, String system) {
+  /// The change that a remedy makes; null unless it is of kind [Remedy.Kind#CHANGE].
+  public static @Nullable Change change(Remedy remedy) {
+    if (remedy.kind() != Remedy.Kind.CHANGE) {
+      return null;
+    }
+    var uuid = remedy.argument("uuid");
+    return switch (remedy.action()) {
+      case EXTEND_POOL_DATA -> new Change.ExtendPoolData(uuid, number(remedy, "bytes"));
+      case EXTEND_POOL_METADATA -> new Change.ExtendPoolMetadata(uuid, number(remedy, "bytes"));
+      case EXTEND_SNAPSHOT_STORE -> new Change.ExtendSnapshotStore(uuid, number(remedy, "bytes"));
+      case RESIZE_VOLUME ->
+          remedy.argument("bytes").isEmpty()
+              ? new Change.GrowFileSystem(uuid)
+              : new Change.ExtendVolume(uuid, number(remedy, "bytes"), Change.WithFileSystem.GROW);
+      case SET_DISCARDS -> new Change.SetDiscards(uuid, remedy.argument("mode"));
+      case SET_AUTO_EXTEND ->
+          new Change.SetSelfExtension(
+              uuid,
+              new Pool.SelfExtension(
+                  (int) number(remedy, "threshold"), (int) number(remedy, "step"), true, null));
+      case TRASH_VOLUME, TRASH_SNAPSHOT ->
+          new Change.Trash(uuid, Duration.ofSeconds(number(remedy, "seconds")));
+      case TRIM_VOLUME -> new Change.Trim(uuid);
+      case DELETE_VOLUME, DELETE_SNAPSHOT -> new Change.Delete(uuid);
+      case PURGE_FROM_TRASH ->
+          Boolean.parseBoolean(remedy.argument("expired"))
+              ? new Change.Purge(uuid)
+              : new Change.Delete(uuid, true);
+      case ADD_DEVICE -> new Change.AddDevices(uuid, List.of(remedy.argument("device")));
+      case REPAIR_LVM_POOL -> new Change.RepairPoolMetadata(uuid);
+      case ACTIVATE_VOLUME, SERVE_POOL -> new Change.Activate(uuid, true);
+      case MAINTAIN_LVM ->
+          new Change.Maintain(
+              uuid, Change.Maintenance.valueOf(remedy.argument("task").toUpperCase(Locale.ROOT)));
+      default -> throw new IllegalArgumentException(remedy.action() + " is not a change");
+    };
+  }
+
+  /// @throws IllegalArgumentException if it is a kind of change that nothing recommends
+  Remedy of(Change change) {
+    return switch (change) {
+      case Change.ExtendPoolData(var pool, var bytes) ->
+          sized(shared(RemedyAction.EXTEND_POOL_DATA, pool), bytes);
+      case Change.ExtendPoolMetadata(var pool, var bytes) ->
+          sized(shared(RemedyAction.EXTEND_POOL_METADATA, pool), bytes);
+      case Change.ExtendSnapshotStore(var snapshot, var bytes) ->
+          sized(ofDriver(change, snapshot), bytes);
+      case Change.ExtendVolume(var volume, var bytes, var with)
+          when with == Change.WithFileSystem.GROW ->
+          sized(shared(RemedyAction.RESIZE_VOLUME, volume), bytes);
+      case Change.GrowFileSystem(var volume) -> shared(RemedyAction.RESIZE_VOLUME, volume);
+      case Change.SetDiscards(var pool, var mode) ->
+          shared(RemedyAction.SET_DISCARDS, pool).withArgument("mode", mode);
+      case Change.SetSelfExtension(var pool, var rule) when rule != null ->
+          shared(RemedyAction.SET_AUTO_EXTEND, pool)
+              .withArgument("threshold", rule.thresholdPercent())
+              .withArgument("step", rule.stepPercent());
+      case Change.Trash(var volume, var time) ->
+          shared(
+                  isSnapshot(volume) ? RemedyAction.TRASH_SNAPSHOT : RemedyAction.TRASH_VOLUME,
+                  volume)
+              .withArgument("time", Units.text(time))
+              .withArgument("seconds", time.toSeconds());
+      case Change.Trim(var volume) -> shared(RemedyAction.TRIM_VOLUME, volume);
+      case Change.Delete(var volume, _)
+          when inventory.volume(volume).filter(NameResolver::isTrashed).isPresent() ->
+          shared(RemedyAction.PURGE_FROM_TRASH, volume);
+      case Change.Delete(var volume, _) ->
+          shared(
+              isSnapshot(volume) ? RemedyAction.DELETE_SNAPSHOT : RemedyAction.DELETE_VOLUME,
+              volume);
+      case Change.Purge(var volume) ->
+          shared(RemedyAction.PURGE_FROM_TRASH, volume).withArgument("expired", true);
+      case Change.AddDevices(var pool, var devices) when devices.size() == 1 ->
+          ofDriver(change, pool).withArgument("device", devices.getFirst());
+      case Change.RepairPoolMetadata(var pool) -> ofDriver(change, pool);
+      case Change.Activate(var volume, var active) when active -> ofDriver(change, volume);
+      case Change.Maintain(var target, var task) ->
+          ofDriver(change, target).withArgument("task", task.word());
+      default -> throw notAdvised(change);
+    };
+  }
+
+  private Remedy ofDriver(Change change, String uuid) {
+    var pool = inventory.pool(inventory.volume(uuid).map(Volume::pool).orElse(uuid)).orElseThrow();
+    var action = pool.traits().remedies().actions().get(change.kind());
+    if (action == null) {
+      throw notAdvised(change);
+    }
+    return shared(action, uuid);
+  }
+
+  private Remedy shared(RemedyAction action, String uuid) {
+    var name =
+        inventory.volume(uuid).map(this::nameOf).or(() -> inventory.nameOf(uuid)).orElseThrow();
+    return action
+        .of()
+        .withKind(Remedy.Kind.CHANGE)
+        .withArgument("name", new Address(system, name))
+        .withArgument("uuid", uuid);
+  }
+
+  private static Remedy sized(Remedy remedy, long bytes) {
+    return remedy.withArgument("size", Units.text(bytes)).withArgument("bytes", bytes);
+  }
+
+  private static long number(Remedy remedy, String argument) {
+    return Long.parseLong(remedy.argument(argument));
+  }
+
+  private boolean isSnapshot(String uuid) {
+    return inventory.volume(uuid).filter(Volume::isSnapshot).isPresent();
+  }
+
+  /// What is in the trash goes by its former name, unless something else there answers to it too.
+  private String nameOf(Volume volume) {
+    var name = inventory.distinctNameOf(volume);
+    var former = OwnTags.trashedNameIn(volume.tags());
+    if (former.isEmpty()) {
+      return name;
+    }
+    long namesakes =
+        inventory.volumes().stream()
+            .filter(NameResolver::isTrashed)
+            .filter(other ->
+                other.name().equals(former.get())
+                    || OwnTags.trashedNameIn(other.tags()).equals(former))
+            .count();
+    return namesakes == 1 ? name.substring(0, name.lastIndexOf('/') + 1) + former.get() : name;
+  }
+
+  private static IllegalArgumentException notAdvised(Change change) {
+    return new IllegalArgumentException("no advice is to " + change.kind());
+  }
+}

@@ -1,0 +1,2 @@
+/// Health checks and the remedies that they suggest.
+package io.lumeo.storage.health;

@@ -1,0 +1,91 @@
+package io.lumeo.storage.naming;
+
+import io.lumeo.common.text.Words;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The address of a volume, snapshot or pool as people type it:
+/// `[SYSTEM:][POOL/]VOLUME[@SNAPSHOT]`. `SYSTEM:` alone means the whole system.
+///
+/// The system ends at the last colon: a folder or an ssh destination may contain colons, and a name
+/// may not.
+///
+/// @param system a configured name, an ssh destination, `local`, or a folder with a slash in it;
+///   empty for the default system
+/// @param path the rest, which a [NameResolver] looks up; empty for the whole system
+public record Address(String system, String path) {
+  private static final String FORM = "[SYSTEM:][POOL/]VOLUME[@SNAPSHOT]";
+
+  /// Reads an address.
+  ///
+  /// @throws IllegalArgumentException with one line for the user if it is malformed
+  public static Address parse(String text) {
+    if (text.matches("s3://[^:]*")) {
+      return new Address(text, ""); // a bucket as a whole
+    }
+    int colon = text.lastIndexOf(':');
+    var address = new Address(text.substring(0, Math.max(0, colon)), text.substring(colon + 1));
+    var problem = colon == 0 ? Optional.of("the system before ':' is missing") : address.problem();
+    if (problem.isPresent()) {
+      throw new IllegalArgumentException(
+          "'%s' is not an address: %s; the form is %s"
+              .formatted(Words.printable(text), problem.get(), FORM));
+    }
+    return address;
+  }
+
+  private Optional<String> problem() {
+    if (isForeignUrl(toString())) {
+      return Optional.of("a URL names no system, unless it begins with ssh:// or s3://");
+    }
+    if (system.startsWith("-")) {
+      return Optional.of("a system cannot begin with '-'");
+    }
+    if (path.isEmpty()) {
+      return system.isEmpty() ? Optional.of("it is empty") : Optional.empty();
+    }
+    if (path.matches("(\\.{0,2}|~)/.*") && !path.startsWith("/dev/")) {
+      return Optional.of("a folder needs a ':' after it, as in ./demo:photos");
+    }
+    if (path.startsWith("@")) {
+      return Optional.of("the volume before '@' is missing");
+    }
+    if (path.matches(".*@(.*[@/].*)?")) {
+      return Optional.of("the name of one snapshot must follow '@'");
+    }
+    return path.endsWith("/") || path.contains("//") || path.contains("/@")
+        ? Optional.of("a name must follow '/'")
+        : Optional.empty();
+  }
+
+  /// Whether it is a URL of a scheme that no system has. Its slashes would make it a folder.
+  public static boolean isForeignUrl(String text) {
+    return text.contains("://") && text.matches("(?s)(?!ssh:|s3:)[A-Za-z][A-Za-z0-9+.-]*://.*");
+  }
+
+  /// The folder that a SYSTEM names, if it is one.
+  public static Optional<Path> folderOf(String system) {
+    return system.contains("/") && !system.startsWith("ssh://")
+        ? Optional.of(Path.of(system))
+        : Optional.empty();
+  }
+
+  /// The SYSTEM that names a folder.
+  public static String systemOf(Path folder) {
+    var text = folder.toString();
+    return folder.isAbsolute() || text.startsWith("./") || text.startsWith("../")
+        ? text
+        : "./" + text;
+  }
+
+  /// As one word to paste into a shell.
+  public String quoted() {
+    return Words.quoted(toString());
+  }
+
+  /// As [#parse] reads it.
+  @Override
+  public String toString() {
+    return system.isEmpty() ? path : system + ":" + path;
+  }
+}

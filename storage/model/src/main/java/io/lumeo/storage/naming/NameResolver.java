@@ -1,0 +1,443 @@
+package io.lumeo.storage.naming;
+
+import io.lumeo.common.text.Suggestions;
+import io.lumeo.common.text.Words;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Looks up names in the inventory of one system, and gives each object its [Address].
+///
+/// A name is the [path][Address#path] of an address (`home`, `vg0/home`, `vg0/thin/home`,
+/// `home@monday`), a device (`/dev/vg0/home`) or a uuid. A volume wins over a snapshot of the same
+/// name. Only [#trashed] finds what is in the trash.
+///
+/// Every lookup throws [StorageFailure.NotFound] if nothing matches, and [StorageFailure.Refused]
+/// with the addresses to choose from if several things do.
+///
+/// Thread-safe.
+public final class NameResolver {
+  private static final String DEVICES = "/dev/";
+  private static final int MOST_SUGGESTED = 5;
+
+  private final Inventory inventory;
+  private final String system;
+  private final String systemName;
+  private final Supplier<List<String>> otherSystems;
+
+  /// Null where a snapshot is found only by its name.
+  private final @Nullable Supplier<SnapshotSelector> selector;
+
+  /// Made when the first origin is looked up: a list asks for that of every snapshot.
+  private volatile @Nullable Map<String, Volume> byUuid;
+
+  /// Looks up names in this inventory.
+  ///
+  /// @param system the SYSTEM of the addresses it prints; empty for the default system
+  /// @param systemName what messages call the system
+  /// @param otherSystems the SYSTEMs to suggest; asked only when a name is not found
+  public NameResolver(
+      Inventory inventory, String system, String systemName, Supplier<List<String>> otherSystems) {
+    this(inventory, system, systemName, otherSystems, null);
+  }
+
+  private NameResolver(
+      Inventory inventory,
+      String system,
+      String systemName,
+      Supplier<List<String>> otherSystems,
+      @Nullable Supplier<SnapshotSelector> selector) {
+    this.selector = selector;
+    this.inventory = inventory;
+    this.system = system;
+    this.systemName = systemName;
+    this.otherSystems = otherSystems;
+  }
+
+  /// One that suggests no other system.
+  public NameResolver(Inventory inventory, String system, String systemName) {
+    this(inventory, system, systemName, List::of);
+  }
+
+  /// For a system that messages call by its SYSTEM, or else by its own name.
+  public NameResolver(Inventory inventory, String system) {
+    this(inventory, system, system.isEmpty() ? inventory.system() : system);
+  }
+
+  /// For the default system.
+  public NameResolver(Inventory inventory) {
+    this(inventory, "");
+  }
+
+  /// The same, but it also finds what a [SnapshotSelector] does: `home@latest`, `home@yesterday`.
+  ///
+  /// @param now asked only for a name with `@`, since loading a time zone takes time
+  public NameResolver selectingByTime(Supplier<ZonedDateTime> now) {
+    var byName = new NameResolver(inventory, system, systemName, otherSystems);
+    return new NameResolver(
+        inventory, system, systemName, otherSystems, () -> new SnapshotSelector(byName, now.get()));
+  }
+
+  public Inventory inventory() {
+    return inventory;
+  }
+
+  /// The SYSTEM of the addresses it prints; empty for the default system.
+  public String system() {
+    return system;
+  }
+
+  /// What messages call the system.
+  public String systemName() {
+    return systemName;
+  }
+
+  /// A volume that is not a snapshot. An incomplete copy is found both as a volume and as a
+  /// snapshot.
+  public Volume volume(String name) throws StorageFailure {
+    return find("volume", name, volume -> !volume.isSnapshot() || volume.isIncompleteCopy());
+  }
+
+  public Volume snapshot(String name) throws StorageFailure {
+    return selector != null && name.contains("@")
+        ? selector.get().select(name)
+        : find("snapshot", name, volume -> volume.isSnapshot() || volume.isIncompleteCopy());
+  }
+
+  public Volume volumeOrSnapshot(String name) throws StorageFailure {
+    return volumeOrSnapshot(name, "volume");
+  }
+
+  /// The same where something else could have been named too.
+  ///
+  /// @param noun what an error calls it
+  public Volume volumeOrSnapshot(String name, String noun) throws StorageFailure {
+    return selector != null && name.contains("@") ? snapshot(name) : find(noun, name, _ -> true);
+  }
+
+  /// An item in the trash, by its former name or the one it has there.
+  public Volume trashed(String name) throws StorageFailure {
+    var found = matches(name, NameResolver::isTrashed);
+    if (found.isEmpty()) {
+      throw new StorageFailure.NotFound(
+          "%s is not in the trash of %s".formatted(Words.printable(name), systemName()));
+    }
+    return only(name, found, this::address, Volume::uuid);
+  }
+
+  public Pool pool(String name) throws StorageFailure {
+    return pool(name, "pool", _ -> true);
+  }
+
+  /// A pool among those that `wanted` accepts.
+  ///
+  /// @param noun what an error calls such a pool
+  public Pool pool(String name, String noun, Predicate<Pool> wanted) throws StorageFailure {
+    var candidates = inventory.pools().stream().filter(wanted).toList();
+    var found = poolsCalled(name, candidates);
+    if (found.isEmpty()) {
+      throw notFound(
+          noun,
+          name,
+          candidates.stream().flatMap(pool -> Stream.of(inventory.nameOf(pool), pool.name())));
+    }
+    return only(name, found, this::address, Pool::uuid);
+  }
+
+  /// Whether some pool has this name.
+  public boolean isPool(String name) {
+    return !poolsCalled(name, inventory.pools()).isEmpty();
+  }
+
+  /// Whether some volume or snapshot outside the trash has this name.
+  public boolean isVolumeOrSnapshot(String name) {
+    return !matches(name, volume -> !isTrashed(volume)).isEmpty();
+  }
+
+  /// Whether something in the trash has or had this name.
+  public boolean isInTrash(String name) {
+    return !matches(name, NameResolver::isTrashed).isEmpty();
+  }
+
+  /// The copies here, outside the trash, of snapshots of volumes that have this name elsewhere.
+  public List<Volume> copiesOf(String name) {
+    return inventory.volumes().stream()
+        .filter(copy -> (copy.isSnapshot() || copy.isIncompleteCopy()) && !isTrashed(copy))
+        .filter(copy ->
+            (OwnTags.copiedIn(copy.tags()).isPresent() && belongsTo(copy, name))
+                || OwnTags.copiedFromIn(copy.tags())
+                    .filter(from -> from.endsWith("/" + name) || from.endsWith(":" + name))
+                    .isPresent())
+        .toList();
+  }
+
+  /// The volume that a snapshot was taken of.
+  public Volume origin(Volume snapshot) throws StorageFailure {
+    return liveOrigin(snapshot)
+        .orElseThrow(() ->
+            new StorageFailure.NotFound(
+                "the volume that %s was taken of is deleted"
+                    .formatted(address(snapshot).quoted())));
+  }
+
+  public static boolean isTrashed(Volume volume) {
+    return OwnTags.trashedNameIn(volume.tags()).isPresent();
+  }
+
+  /// The address to print. It leaves out the pool where the system has only one.
+  public Address address(Volume volume) {
+    return new Address(
+        system, inventory.pools().size() == 1 ? fullName(volume) : pathWithPool(volume));
+  }
+
+  /// `vg0/home` or `vg0/home@monday`.
+  public String pathWithPool(Volume volume) {
+    return inventory
+            .pool(volume.pool())
+            .map(pool -> inventory.outermost(pool).name() + "/")
+            .orElse("")
+        + fullName(volume);
+  }
+
+  /// `home` of `home@monday`, also for a copy. Empty for a volume, and for a snapshot of a deleted
+  /// one.
+  public Optional<String> ownerName(Volume snapshot) {
+    return snapshot.ref().ownerName(this::ref);
+  }
+
+  /// As [#snapshot], but prefers the snapshot of `volume` that has this name.
+  public Volume snapshotOf(Volume volume, String name) throws StorageFailure {
+    var own =
+        matches(
+            name,
+            one ->
+                one.isSnapshot()
+                    && !isTrashed(one)
+                    && one.pool().equals(volume.pool())
+                    && volume.uuid().equals(one.origin()));
+    return own.size() == 1 ? own.getFirst() : snapshot(name);
+  }
+
+  public Address address(Pool pool) {
+    return new Address(system, inventory.nameOf(pool));
+  }
+
+  private String fullName(Volume volume) {
+    return isTrashed(volume) ? volume.name() : volume.ref().fullName(this::ref);
+  }
+
+  private Optional<VolumeRef> ref(String uuid) {
+    return Optional.ofNullable(byUuid().get(uuid)).map(Volume::ref);
+  }
+
+  private Optional<Volume> liveOrigin(Volume snapshot) {
+    return anyOrigin(snapshot).filter(origin -> !isTrashed(origin));
+  }
+
+  /// What a snapshot or clone was made from, also if that is in the trash.
+  public Optional<Volume> anyOrigin(Volume volume) {
+    var uuid = volume.origin();
+    return uuid == null ? Optional.empty() : Optional.ofNullable(byUuid().get(uuid));
+  }
+
+  private Map<String, Volume> byUuid() {
+    var index = byUuid;
+    if (index == null) {
+      index = HashMap.newHashMap(inventory.volumes().size());
+      for (var volume : inventory.volumes()) {
+        index.putIfAbsent(volume.uuid(), volume);
+      }
+      byUuid = index;
+    }
+    return index;
+  }
+
+  private Volume find(String noun, String name, Predicate<Volume> wanted) throws StorageFailure {
+    var live = wanted.and(volume -> !isTrashed(volume));
+    var found = matches(name, live);
+    if (!found.isEmpty()) {
+      return only(name, found, this::address, Volume::uuid);
+    }
+    var other = whatElseIs(name, noun);
+    if (other.isPresent()) {
+      throw new StorageFailure.NotFound(
+          "%s on %s is %s".formatted(Words.printable(name), systemName(), other.get()));
+    }
+    throw notFound(noun, name, inventory.volumes().stream().filter(live).flatMap(this::usualNames));
+  }
+
+  private Optional<String> whatElseIs(String name, String noun) {
+    var others = matches(name, volume -> !isTrashed(volume));
+    if (!others.isEmpty()) {
+      return Optional.of(
+          "a %s, not a %s".formatted(others.getFirst().isSnapshot() ? "snapshot" : "volume", noun));
+    }
+    if (isInTrash(name)) {
+      return Optional.of("in the trash; restore it first");
+    }
+    return isPool(name) ? Optional.of("a pool, not a " + noun) : Optional.empty();
+  }
+
+  private Stream<String> usualNames(Volume volume) {
+    return Stream.of(inventory.nameOf(volume), volume.name());
+  }
+
+  private List<Volume> matches(String name, Predicate<Volume> wanted) {
+    var path = withoutDevices(name);
+    var found =
+        inventory.volumes().stream()
+            .filter(wanted)
+            .filter(volume -> isCalled(volume, path))
+            .toList();
+    if (name.startsWith(DEVICES)) {
+      return preferred(found, volume -> inventory.nameOf(volume).equals(path));
+    }
+    if (path.contains("@")) {
+      // A new volume wins over one in the trash that had its name.
+      return preferred(
+          preferred(found, volume -> ownerName(volume).isPresent()),
+          volume -> pathWithPool(volume).equals(path));
+    }
+    var pool = path.substring(0, path.lastIndexOf('/') + 1);
+    var inPool =
+        preferred(found, volume -> inventory.nameOf(volume).equals(pool + volume.storedName()));
+    return inPool.stream().map(Volume::pool).distinct().count() == 1 || !pool.isEmpty()
+        ? preferred(inPool, volume -> volume.ref().owner() == null)
+        : inPool;
+  }
+
+  private boolean isCalled(Volume volume, String path) {
+    int at = path.lastIndexOf('@');
+    if (at < 0) {
+      return hasPlainName(volume, path);
+    }
+    return hasName(volume, path.substring(at + 1)) && belongsTo(volume, path.substring(0, at));
+  }
+
+  /// Whether `path` is `[POOL/]VOLUME` of a snapshot. POOL is that of the snapshot: a copy is not
+  /// in the pool of its volume.
+  private boolean belongsTo(Volume snapshot, String path) {
+    var owner = snapshot.ref().owner();
+    int slash = path.lastIndexOf('/');
+    var name = path.substring(slash + 1);
+    if (owner == null || owner.equals(path)) {
+      return owner != null;
+    }
+    var origin = anyOrigin(snapshot);
+    return (ownerName(snapshot).filter(name::equals).isPresent()
+            || origin.filter(volume -> hasName(volume, name)).isPresent())
+        && (slash < 0 || poolNames(snapshot).contains(path.substring(0, slash)));
+  }
+
+  private boolean hasPlainName(Volume volume, String path) {
+    int slash = path.lastIndexOf('/');
+    return volume.uuid().equals(path)
+        || (hasName(volume, path.substring(slash + 1))
+            && (slash < 0 || poolNames(volume).contains(path.substring(0, slash))));
+  }
+
+  private static boolean hasName(Volume volume, String name) {
+    return volume.name().equals(name)
+        || volume.storedName().equals(name)
+        || OwnTags.trashedNameIn(volume.tags()).filter(name::equals).isPresent();
+  }
+
+  /// `thin`, `vg0/thin` and `vg0` for a volume in `vg0/thin`.
+  private List<String> poolNames(Volume volume) {
+    var names = new ArrayList<String>();
+    for (var pool = inventory.pool(volume.pool());
+        pool.isPresent();
+        pool = pool.map(Pool::parent).flatMap(inventory::pool)) {
+      names.add(pool.get().name());
+      names.add(inventory.nameOf(pool.get()));
+    }
+    return names;
+  }
+
+  private List<Pool> poolsCalled(String name, List<Pool> candidates) {
+    var path = withoutDevices(name);
+    Predicate<Pool> exact = pool -> pool.uuid().equals(path) || inventory.nameOf(pool).equals(path);
+    return preferred(
+        candidates.stream().filter(exact.or(pool -> pool.name().equals(path))).toList(), exact);
+  }
+
+  private static <T> List<T> preferred(List<T> found, Predicate<T> exact) {
+    var best = found.stream().filter(exact).toList();
+    return best.isEmpty() ? found : best;
+  }
+
+  private static String withoutDevices(String name) {
+    return name.startsWith(DEVICES) ? name.substring(DEVICES.length()) : name;
+  }
+
+  /// Offers uuids where addresses do not tell the candidates apart: two volume groups may have the
+  /// same name, and the snapshot of a deleted volume has only its own.
+  private <T> T only(
+      String name, List<T> found, Function<T, Address> address, Function<T, String> uuid)
+      throws StorageFailure {
+    if (found.size() == 1) {
+      return found.getFirst();
+    }
+    var addresses = found.stream().map(address).toList();
+    var unusable = new HashSet<>(Set.of(new Address(system, name)));
+    var seen = new HashSet<Address>();
+    addresses.stream().filter(one -> !seen.add(one)).forEach(unusable::add);
+    var choices =
+        found.stream()
+            .map(each ->
+                unusable.contains(address.apply(each))
+                    ? new Address(system, uuid.apply(each))
+                    : address.apply(each))
+            .toList();
+    throw new StorageFailure.Refused(
+        "%s is ambiguous on %s; name one of: %s"
+            .formatted(
+                Words.printable(name),
+                systemName(),
+                choices.stream().map(Address::quoted).collect(Collectors.joining(", "))));
+  }
+
+  private StorageFailure notFound(String noun, String name, Stream<String> known) {
+    var path = withoutDevices(name);
+    var others = otherSystems.get();
+    var meant =
+        others.contains(name)
+            ? Optional.of(new Address(name, ""))
+            : Suggestions.meant(path.substring(path.lastIndexOf('@') + 1), known.toList())
+                .map(similar -> new Address(system, similar));
+    var hint =
+        meant
+            .map(address -> "did you mean %s?".formatted(address.quoted()))
+            .orElseGet(() -> whereToLook(noun, others));
+    return new StorageFailure.NotFound(
+        "there is no %s %s on %s; %s".formatted(noun, Words.printable(name), systemName(), hint));
+  }
+
+  private String whereToLook(String noun, List<String> others) {
+    var here = "list the %ss to see their names".formatted(noun);
+    var prefixes =
+        others.stream()
+            .filter(other -> !other.equals(systemName))
+            .limit(MOST_SUGGESTED)
+            .map(other -> "'" + new Address(other, "") + "'")
+            .collect(Collectors.joining(", "));
+    return prefixes.isEmpty()
+        ? here
+        : "%s; for another system, begin with its prefix (%s)".formatted(here, prefixes);
+  }
+}

@@ -1,0 +1,59 @@
+package io.lumeo.storage.naming;
+
+import java.util.Collections;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// The address of an RBD image as QEMU reads it: `rbd:POOL/IMAGE[@SNAPSHOT][:OPTION=VALUE]...`. It
+/// is no URI; a backslash protects the character after it.
+///
+/// @param image `POOL/IMAGE` or `POOL/NAMESPACE/IMAGE`
+/// @param snapshot null for the image itself
+/// @param options Ceph's, such as `conf`, `id` and `keyring`
+public record RbdAddress(
+    String image, @Nullable String snapshot, SortedMap<String, String> options) {
+  private static final String PART = "((?:[^\\\\:@]|\\\\.)++)";
+  private static final Pattern NAME = Pattern.compile("rbd:" + PART + "(?:@" + PART + ")?");
+  private static final Pattern OPTION = Pattern.compile("\\G:(\\w+)=" + PART);
+
+  public RbdAddress {
+    options = Collections.unmodifiableSortedMap(new TreeMap<>(options));
+  }
+
+  /// Empty for an address of another form.
+  public static Optional<RbdAddress> parse(String address) {
+    var name = NAME.matcher(address);
+    if (!name.lookingAt()) {
+      return Optional.empty();
+    }
+    var options = new TreeMap<String, String>();
+    for (var option = OPTION.matcher(address.substring(name.end())); option.find(); ) {
+      options.put(option.group(1), unescaped(option.group(2)));
+    }
+    var snapshot = name.group(2) == null ? null : unescaped(name.group(2));
+    return Optional.of(new RbdAddress(unescaped(name.group(1)), snapshot, options));
+  }
+
+  @Override
+  public String toString() {
+    var text = new StringBuilder("rbd:").append(escaped(image));
+    if (snapshot != null) {
+      text.append('@').append(escaped(snapshot));
+    }
+    for (var option : options.entrySet()) {
+      text.append(':').append(option.getKey()).append('=').append(escaped(option.getValue()));
+    }
+    return text.toString();
+  }
+
+  private static String escaped(String text) {
+    return text.replace("\\", "\\\\").replace(":", "\\:").replace("@", "\\@");
+  }
+
+  private static String unescaped(String text) {
+    return text.replaceAll("\\\\(.)", "$1");
+  }
+}

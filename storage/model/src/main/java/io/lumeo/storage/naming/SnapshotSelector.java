@@ -1,0 +1,176 @@
+package io.lumeo.storage.naming;
+
+import io.lumeo.common.text.Words;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Selects a snapshot by name or by time: `photos@monday`, `photos@latest`, `photos@yesterday`,
+/// `photos@2026-12-24`. A day means the newest snapshot at the end of that day. A real name wins
+/// over a time.
+///
+/// Snapshots are ordered by their [sequence][Volume.Attributes#sequence] where they have one. A
+/// selection that depends on an implausible date is refused.
+///
+/// On a system that holds copies of a volume's snapshots but not the volume, its name selects among
+/// the copies.
+///
+/// @param now in the zone whose days are meant
+public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
+  /// How far the clocks of two hosts may differ.
+  private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(5);
+
+  /// The snapshot that the [path][Address#path] of an address selects.
+  public Volume select(String path) throws StorageFailure {
+    int at = path.lastIndexOf('@');
+    if (at < 0 || names.isVolumeOrSnapshot(path)) {
+      return names.snapshot(path);
+    }
+    var volume = path.substring(0, at);
+    var word = path.substring(at + 1);
+    var all = snapshotsOf(volume);
+    var named = all.stream().filter(snapshot -> snapshot.name().equals(word)).toList();
+    if (named.size() == 1) {
+      return named.getFirst();
+    }
+    var end = end(word);
+    return end.isPresent() ? newestBefore(end.get(), volume, all) : names.snapshot(path);
+  }
+
+  /// Whether the word after `@` is a time, where no snapshot has it as its name.
+  public static boolean isTime(String word) {
+    return word.equals("latest") || word.equals("yesterday") || isDay(word);
+  }
+
+  /// Whether a date is so far ahead that one of the two clocks must be wrong.
+  public static boolean isInFuture(Instant date, Instant now) {
+    return date.isAfter(now.plus(CLOCK_TOLERANCE));
+  }
+
+  private static boolean isDay(String word) {
+    return word.matches("\\d{4}-\\d\\d-\\d\\d");
+  }
+
+  /// The readable ones, oldest first.
+  private List<Volume> snapshotsOf(String volume) throws StorageFailure {
+    var snapshots =
+        names.isVolumeOrSnapshot(volume)
+            ? names.inventory().snapshotsOf(names.volumeOrSnapshot(volume).uuid()).stream()
+            : copiesOf(volume);
+    var readable = snapshots.filter(SnapshotSelector::isReadable).toList();
+    var uuids = readable.stream().map(Volume::uuid).collect(Collectors.toSet());
+    var distinct =
+        readable.stream()
+            .filter(one -> OwnTags.copiedIn(one.tags()).filter(uuids::contains).isEmpty())
+            .toList();
+    return distinct.stream().sorted(order(distinct)).toList();
+  }
+
+  private static Comparator<Volume> order(List<Volume> all) {
+    var byDate = Comparator.comparing(SnapshotSelector::takenAt).thenComparing(Volume::name);
+    boolean haveSequence =
+        all.stream()
+            .allMatch(one ->
+                one.attributes().sequence() != null
+                    && one.kind() == all.getFirst().kind()
+                    && OwnTags.copiedIn(one.tags()).isEmpty());
+    return haveSequence
+        ? Comparator.comparing((Volume one) -> Objects.requireNonNull(one.attributes().sequence()))
+            .thenComparing(byDate)
+        : byDate;
+  }
+
+  private Stream<Volume> copiesOf(String volume) throws StorageFailure {
+    var copies = names.copiesOf(volume).stream().filter(SnapshotSelector::isReadable).toList();
+    if (copies.stream().map(Volume::origin).distinct().count() > 1) {
+      throw new StorageFailure.Refused(
+          "several volumes called %s have copies here; name the copy itself, such as %s"
+              .formatted(Words.printable(volume), names.address(copies.getLast()).quoted()));
+    }
+    return copies.stream();
+  }
+
+  private static boolean isReadable(Volume snapshot) {
+    return snapshot.isSnapshot()
+        && snapshot.createdAt() != null
+        && snapshot.health().state() != Health.State.INVALID
+        && !NameResolver.isTrashed(snapshot)
+        && !OwnTags.isArriving(snapshot.tags())
+        && !snapshot.tags().contains(OwnTags.DIVERGED)
+        && !snapshot.tags().contains(OwnTags.VERIFY);
+  }
+
+  private static Instant takenAt(Volume snapshot) {
+    return Objects.requireNonNull(snapshot.createdAt());
+  }
+
+  /// The first instant that is too late; empty if the word is not a time.
+  private Optional<Instant> end(String word) throws StorageFailure {
+    if (word.equals("latest")) {
+      return Optional.of(Instant.MAX);
+    }
+    if (word.equals("yesterday")) {
+      return Optional.of(endOf(now.toLocalDate().minusDays(1)));
+    }
+    try {
+      return isDay(word) ? Optional.of(endOf(LocalDate.parse(word))) : Optional.empty();
+    } catch (DateTimeParseException e) {
+      throw new StorageFailure.NotFound(
+          "%s is neither a snapshot nor a day; write YEAR-MONTH-DAY".formatted(word));
+    }
+  }
+
+  private Instant endOf(LocalDate day) {
+    return day.plusDays(1).atStartOfDay(now.getZone()).toInstant();
+  }
+
+  private Volume newestBefore(Instant end, String volume, List<Volume> all) throws StorageFailure {
+    if (all.isEmpty()) {
+      throw new StorageFailure.NotFound(
+          "%s has no snapshot".formatted(names.address(names.volumeOrSnapshot(volume)).quoted()),
+          RemedyAction.CREATE_SNAPSHOT.of().withInstruction("take one with '{command}'"));
+    }
+    checkDates(end, end.equals(Instant.MAX) ? List.of(all.getLast()) : all);
+    return all.reversed().stream()
+        .filter(snapshot -> takenAt(snapshot).isBefore(end))
+        .findFirst()
+        .orElseThrow(() ->
+            new StorageFailure.NotFound(
+                "%s has no snapshot that old; its oldest is %s, of %s"
+                    .formatted(
+                        Words.printable(volume),
+                        names.address(all.getFirst()).quoted(),
+                        LocalDate.ofInstant(takenAt(all.getFirst()), now.getZone()))));
+  }
+
+  /// Refuses a date in the future, and dates that contradict the order of creation across `end`.
+  private void checkDates(Instant end, List<Volume> oldestFirst) throws StorageFailure.Refused {
+    boolean isPastEnd = false;
+    for (var snapshot : oldestFirst) {
+      var date = takenAt(snapshot);
+      if (isInFuture(date, now.toInstant())) {
+        throw new StorageFailure.Refused(
+            "the selection is ambiguous, because %s is dated in the future (%s); check the clock, and select the snapshot by name"
+                .formatted(names.address(snapshot).quoted(), date));
+      }
+      if (isPastEnd && date.isBefore(end)) {
+        throw new StorageFailure.Refused(
+            "the selection is ambiguous, because %s is dated before an older snapshot; check the clock, and select the snapshot by name"
+                .formatted(names.address(snapshot).quoted()));
+      }
+      isPastEnd = !date.isBefore(end);
+    }
+  }
+}

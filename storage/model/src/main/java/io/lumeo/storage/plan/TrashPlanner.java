@@ -1,0 +1,138 @@
+package io.lumeo.storage.plan;
+
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.VolumeRef;
+import java.util.Set;
+import java.util.TreeSet;
+
+/// Plans deletion on every driver: to the trash, back from it, and permanently. The trash is a name
+/// and two tags on the volume itself, so it needs no other state and no free space.
+///
+/// Methods throw [StorageFailure] if a rule refuses the change. Not thread-safe.
+public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) {
+  /// The prefix of all names in the trash.
+  public static final String NAME_PREFIX = "lumeo-trash-";
+
+  /// Moves a volume to the trash. If it is there already, its expiry can only be brought forward.
+  public B trash(Change.Trash change) throws StorageFailure {
+    var volume = removable(change.volume());
+    var name = nameOf(volume);
+    if (change.timeToLive().isNegative()) {
+      throw new Refused("nothing stays in the trash for less than no time");
+    }
+    var until = plan.id().moment().plus(change.timeToLive());
+    var tags = new TreeSet<>(volume.tags());
+    tags.removeIf(OwnTags::isOfTrashTime);
+    tags.add(OwnTags.trashUntil(until));
+    if (!OwnTags.isInTrash(volume.tags())) {
+      var naming = claimTrashName(volume, tags);
+      naming.tags().add(OwnTags.trash(volume.name()));
+      plan.update(
+          new VolumeUpdate(
+              "move '%s' to the trash".formatted(name),
+              volume,
+              naming.storedName(),
+              naming.tags()));
+      return plan.expect("'%s' is in the trash until %s", name, until)
+          .expect("no space is freed before it is purged");
+    }
+    if (OwnTags.trashedUntilIn(volume.tags()).filter(end -> !until.isBefore(end)).isPresent()) {
+      return plan.note("'%s' is in the trash already", name);
+    }
+    return plan.retag("change the tags of '%s'".formatted(name), volume, tags)
+        .expect("'%s' stays in the trash until %s and no longer", name, until);
+  }
+
+  private PlanBuilder.Naming claimTrashName(VolumeRef volume, Set<String> tags)
+      throws StorageFailure {
+    var brief = NAME_PREFIX + plan.id().brief();
+    try {
+      return plan.claim(brief + "-" + volume.name(), null, volume.uuid(), tags);
+    } catch (Refused tooLong) {
+      return plan.claim(brief, null, volume.uuid(), tags);
+    }
+  }
+
+  /// Restores a volume under its former name.
+  public B restore(Change.RestoreFromTrash change) throws StorageFailure {
+    var volume = plan.volume(change.volume());
+    var former =
+        OwnTags.trashedNameIn(volume.tags())
+            .orElseThrow(() -> new Refused("'%s' is not in the trash".formatted(nameOf(volume))));
+    var naming = plan.claim(former, volume.owner(), volume.uuid(), volume.tags());
+    naming.tags().removeIf(OwnTags::isOfTrash);
+    var name = plan.displayName(former);
+    plan.update(
+        new VolumeUpdate(
+            "restore '%s' from the trash".formatted(name),
+            volume,
+            naming.storedName(),
+            naming.tags()));
+    return plan.expect("'%s' is back", name);
+  }
+
+  /// Deletes an expired volume from the trash. Inspection clones and incomplete copies need not be
+  /// there.
+  public B purge(Change.Purge change) throws StorageFailure {
+    var volume = removable(change.volume());
+    checkNotRenamed(volume);
+    if (!volume.tags().contains(OwnTags.VERIFY) && !OwnTags.isArriving(volume.tags())) {
+      checkExpired(volume);
+    }
+    return plan.remove(volume.uuid());
+  }
+
+  /// Deletes a volume now, in the trash or not.
+  public B delete(Change.Delete change) throws StorageFailure {
+    var volume = removable(change.volume());
+    change.check(nameOf(volume), volume.tags());
+    checkNotRenamed(volume);
+    return plan.remove(volume.uuid());
+  }
+
+  private VolumeRef removable(String uuid) throws StorageFailure {
+    plan.checkNotHeld(uuid);
+    plan.checkRemovable(uuid);
+    return plan.volume(uuid);
+  }
+
+  /// Other tools do not know this trash, so a rename with them counts as a wish to restore.
+  private void checkNotRenamed(VolumeRef volume) throws StorageFailure {
+    if (OwnTags.isRenamedInTrash(volume.name(), volume.tags())
+        && !plan.isInNativeTrash(volume.uuid())) {
+      throw new Refused(
+          "'%s' was given a name since it went to the trash, so somebody wants it"
+              .formatted(nameOf(volume)),
+          RemedyAction.RESTORE_FROM_TRASH
+              .of(nameOf(volume))
+              .withInstruction("take it out: {command}"));
+    }
+  }
+
+  private void checkExpired(VolumeRef volume) throws Refused {
+    var name = nameOf(volume);
+    if (!OwnTags.isInTrash(volume.tags())) {
+      throw new Refused("'%s' is not in the trash; put it there first".formatted(name));
+    }
+    var until =
+        OwnTags.trashedUntilIn(volume.tags())
+            .orElseThrow(() ->
+                new Refused(
+                    "nobody knows until when '%s' is to stay in the trash; restore it, then trash it again"
+                        .formatted(name)));
+    if (plan.id().moment().isBefore(until)) {
+      throw new Refused(
+          "'%s' stays in the trash until %s".formatted(name, until),
+          RemedyAction.PURGE_FROM_TRASH
+              .of(name)
+              .withInstruction("if its space is needed now: {command}"));
+    }
+  }
+
+  private String nameOf(VolumeRef volume) {
+    return plan.displayName(volume.name());
+  }
+}

@@ -1,0 +1,2 @@
+/// Changes, their plans, and the journaled execution that all drivers share.
+package io.lumeo.storage.plan;

@@ -1,0 +1,21 @@
+package io.lumeo.storage.content;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ChangedExtentTest {
+  @Test
+  void aDeltaIsListedByOffsetAndReadBack() {
+    var delta = new Delta(List.of(new Extent(1024, 512)), List.of(new Extent(0, 512)));
+
+    var listed = ChangedExtent.of(delta);
+
+    assertThat(listed)
+        .containsExactly(
+            new ChangedExtent(0, 512, ChangedExtent.Kind.EMPTIED),
+            new ChangedExtent(1024, 512, ChangedExtent.Kind.WRITTEN));
+    assertThat(ChangedExtent.delta(listed)).isEqualTo(delta);
+  }
+}

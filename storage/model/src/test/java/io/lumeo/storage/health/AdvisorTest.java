@@ -1,0 +1,483 @@
+package io.lumeo.storage.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.common.json.Records;
+import io.lumeo.problem.Problem;
+import io.lumeo.problem.ProblemCode;
+import io.lumeo.problem.Remedy;
+import io.lumeo.problem.RemedyAction;
+import io.lumeo.storage.Capability;
+import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.naming.OwnTags;
+import io.lumeo.storage.naming.SnapshotNames;
+import io.lumeo.storage.plan.Change;
+import io.lumeo.storage.plan.Plan;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+public class AdvisorTest {
+  private static final long MIB = 1 << 20;
+  private static final Pool GROUP = pool("vg", traits(false), Health.State.OK, 0);
+  private static final Pool THIN = pool("thin", traits(true), Health.State.READ_ONLY, 15);
+  private static final Pool OWN = pool("own", ownTraits(), Health.State.OUT_OF_SPACE, 1);
+  private static final Volume DATA = volume("data", Volume.Kind.THICK, Health.State.OK);
+  private static final Volume PHOTOS = volume("photos", Volume.Kind.THIN, Health.State.OK);
+  private static final Volume SNAPSHOT =
+      volume("snap", Volume.Kind.CLASSIC_SNAPSHOT, Health.State.OK);
+  private static final Volume LOST =
+      volume("lost", Volume.Kind.CLASSIC_SNAPSHOT, Health.State.INVALID, OwnTags.MANAGED);
+  private static final Volume TRASHED =
+      volume(
+          "old",
+          Volume.Kind.THICK,
+          Health.State.OK,
+          OwnTags.MANAGED,
+          OwnTags.trashUntil(Instant.EPOCH));
+
+  private final Advisor accepting = advisor(AdvisorTest::plan);
+
+  @Test
+  void anExtensionIsTheLargestThatFitsUpToAFifth() {
+    for (long mib = 1004; mib < 1300; mib++) {
+      assertThat(withRoomFor(mib).extendData(THIN))
+          .extracting(ChangeRemedies::change)
+          .containsExactly(new Change.ExtendPoolData("thin", Math.min(1200, mib / 4 * 4) * MIB));
+    }
+  }
+
+  @Test
+  void withoutRoomTheGroupIsGivenADevice() {
+    says(
+        withRoomFor(1003).extendData(THIN),
+        "It cannot be mended now: no room.",
+        "add-device vg /dev/a b --sudo");
+  }
+
+  @Test
+  void aFullPoolIsAlsoTrimmedAndRidOfTheSnapshotThatFreesMost() {
+    var volumes =
+        List.of(
+            thin("web", null, 0),
+            thin("a", "web", 1),
+            thin("b", "web", 2),
+            thin("newest", "web", 3));
+    var inventory =
+        new Inventory("here", Instant.EPOCH, List.of(GROUP, THIN), volumes, List.of(), List.of());
+    var spaces =
+        Map.of(
+            "a", new SnapshotSpace("a", 20 * MIB, 0),
+            "b", new SnapshotSpace("b", 30 * MIB, 0),
+            "newest", new SnapshotSpace("newest", 90 * MIB, 0));
+    assertThat(
+            new Advisor(inventory, AdvisorTest::plan, List.of()).withSpaces(spaces).makeRoom(THIN))
+        .extracting(ChangeRemedies::change)
+        .containsExactly(
+            new Change.ExtendPoolData("thin", 1200 * MIB),
+            new Change.Trim("web"),
+            new Change.Delete("b"));
+  }
+
+  @Test
+  void theLargestThingInTheTrashIsPurgedHoweverLittleItHolds() {
+    var volumes =
+        Stream.of("a", "b")
+            .map(name -> thin(name, "web", 1).withTags(new TreeSet<>(Set.of(OwnTags.trash(name)))))
+            .toList();
+    var inventory =
+        new Inventory("here", Instant.EPOCH, List.of(GROUP, THIN), volumes, List.of(), List.of());
+    says(
+        new Advisor(inventory, AdvisorTest::plan, List.of())
+            .withSpaces(Map.of("b", new SnapshotSpace("b", 1, 0)))
+            .makeRoom(THIN),
+        "extend-pool-data vg/thin 1200M",
+        "What is in the trash still holds space: purge it, or delete with --now to free space at once.",
+        "purge-from-trash vg/b");
+  }
+
+  @Test
+  void whatWasNeverWrittenIsNotPurgedForSpace() {
+    var trashed = thin("a", null, 1).withTags(new TreeSet<>(Set.of(OwnTags.trash("a"))));
+    var empty = Records.with(trashed, "data", new Usage(500 * MIB, 0));
+    var inventory =
+        new Inventory(
+            "here", Instant.EPOCH, List.of(GROUP, THIN), List.of(empty), List.of(), List.of());
+    says(
+        new Advisor(inventory, AdvisorTest::plan, List.of()).makeRoom(THIN),
+        "extend-pool-data vg/thin 1200M");
+  }
+
+  @Test
+  void whatMayShareAllItsBlocksIsCountedAndNotPurgedForSpace() {
+    var clone = Records.with(trashed("clone", null), "origin", "web");
+    var orphan =
+        thin("orphan", null, 1)
+            .withTags(new TreeSet<>(Set.of(OwnTags.trash("orphan"), OwnTags.CLONE)));
+    var snapshot = trashed("monday", "web");
+    var origin = trashed("web", null);
+
+    for (var shared : List.of(clone, orphan, snapshot, origin)) {
+      assertThat(adviceOn(shared, thin("tuesday", "web", 2)))
+          .as(shared.name())
+          .endsWith("measure-trash --host db1 # only looks")
+          .noneMatch(line -> line.contains("purge-from-trash"));
+    }
+    var small = Records.with(trashed("small", null), "data", new Usage(500 * MIB, MIB));
+    assertThat(adviceOn(clone, small)).endsWith("purge-from-trash db1:vg/small");
+  }
+
+  @Test
+  void aCountDecidesWhetherACloneIsPurgedForSpace() {
+    var clone = Records.with(trashed("clone", null), "origin", "web");
+
+    assertThat(adviceOn(holdingAlone(clone, MIB))).endsWith("purge-from-trash db1:vg/clone");
+    assertThat(adviceOn(holdingAlone(clone, 0)))
+        .as("it may share them with other things in the trash")
+        .anyMatch(line -> line.contains("the trash still holds space"))
+        .noneMatch(line -> line.contains("-trash"));
+  }
+
+  private static Volume trashed(String name, @Nullable String origin) {
+    return thin(name, origin, 1).withTags(new TreeSet<>(Set.of(OwnTags.trash(name))));
+  }
+
+  private static Volume holdingAlone(Volume volume, long bytes) {
+    return Records.with(volume, "attributes", new Volume.Attributes(null, null, null, bytes));
+  }
+
+  private static List<String> adviceOn(Volume... volumes) {
+    var inventory =
+        new Inventory(
+            "here", Instant.EPOCH, List.of(GROUP, THIN), List.of(volumes), List.of(), List.of());
+    return new Advisor(inventory, AdvisorTest::plan, List.of("--host", "db1"))
+        .extendData(THIN).stream().map(Remedy::line).toList();
+  }
+
+  @Test
+  void theTrashIsPurgedByTheFormerNameUnlessThatIsAmbiguous() {
+    var junk = new TreeSet<>(Set.of(OwnTags.trash("junk")));
+    var first = thin("trashed-1", null, 1).withTags(junk);
+    var second = thin("trashed-2", null, 2).withTags(junk);
+    assertThat(purgeOfFirst(List.of(first))).isEqualTo("purge-from-trash vg/junk");
+    assertThat(purgeOfFirst(List.of(first, second))).isEqualTo("purge-from-trash vg/trashed-1");
+  }
+
+  private static String purgeOfFirst(List<Volume> volumes) {
+    var inventory =
+        new Inventory("here", Instant.EPOCH, List.of(GROUP, THIN), volumes, List.of(), List.of());
+    return new ChangeRemedies(inventory, "")
+        .of(new Change.Delete(volumes.getFirst().uuid()))
+        .text();
+  }
+
+  private static Volume thin(String name, @Nullable String origin, int second) {
+    return new Volume(
+        name,
+        name,
+        "thin",
+        origin == null ? Volume.Kind.THIN : Volume.Kind.THIN_SNAPSHOT,
+        500 * MIB,
+        null,
+        new Usage(500 * MIB, 400 * MIB),
+        origin,
+        Instant.ofEpochSecond(second),
+        new TreeSet<>(),
+        true,
+        false,
+        false,
+        origin == null ? new FileSystem("ext4", null, "/srv", new Usage(500 * MIB, MIB)) : null,
+        Health.ok(),
+        Set.of(Capability.TRIM));
+  }
+
+  @Test
+  void problemsNameTheirSubjectsByUuid() {
+    var problems = new ProblemCollector(accepting.inventory());
+    problems.add(ProblemCode.POOL_INACTIVE, THIN, "inactive", List.of(Remedy.look("dmesg")));
+    problems.add(ProblemCode.VOLUME_FAILED, DATA, "gone", List.of());
+    assertThat(problems.result().problems())
+        .extracting(Problem::subjectId)
+        .containsExactly("thin", "data");
+    assertThat(problems.result().problems().getFirst().remedies())
+        .containsExactly(Remedy.look("dmesg"));
+  }
+
+  @Test
+  void whatIsRefusedIsNoCommand() {
+    var refusing =
+        advisor(_ -> {
+          throw new StorageFailure.Busy("in use");
+        });
+    says(refusing.extendVolume(DATA), "It cannot be mended now: in use.");
+    says(refusing.repair(THIN), "It cannot be mended now: in use.");
+    assertThat(refusing.addDevice(GROUP))
+        .extracting(Remedy::kind)
+        .containsExactly(Remedy.Kind.MANUAL);
+    assertThatThrownBy(() -> Remedy.look("lvextend").withKind(Remedy.Kind.CHANGE))
+        .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  void aSnapshotThatIsLostIsNotExtended() {
+    says(accepting.extendStore(SNAPSHOT), "extend-snapshot-store vg/snap 120M --sudo");
+    says(accepting.extendStore(LOST), "trash-snapshot vg/lost 0s --sudo");
+  }
+
+  @Test
+  void onlyWhatLumeoMadeIsRemoved() {
+    says(accepting.remove(TRASHED), "purge-from-trash vg/old --sudo");
+    assertThat(accepting.remove(DATA)).extracting(Remedy::kind).containsExactly(Remedy.Kind.MANUAL);
+  }
+
+  @Test
+  void whereNoOtherToolMakesVolumesEachCanBeRemoved() {
+    assertThat(accepting.remove(PHOTOS))
+        .extracting(ChangeRemedies::change)
+        .containsExactly(new Change.Trash("photos", Duration.ofDays(7)));
+  }
+
+  @Test
+  void aPoolGetsWhatItLacks() {
+    says(accepting.extendWhatIsFull(THIN), "extend-pool-metadata vg/thin 32M --sudo");
+    says(
+        accepting.extendWhatIsFull(OWN),
+        "extend-pool-data own 1200M --sudo",
+        "Delete with --now to free space at once, or it goes to the trash.");
+    says(
+        accepting.extendWhatIsFull(pool("own", OWN.traits(), Health.State.OUT_OF_SPACE, 16)),
+        "extend-pool-metadata own 32M --sudo");
+    assertThat(accepting.extendWhatIsFull(pool("thin", THIN.traits(), Health.State.READ_ONLY, 1)))
+        .isEqualTo(accepting.check(THIN));
+    says(accepting.repair(THIN), "repair-lvm-pool vg/thin --sudo");
+    assertThat(accepting.repair(OWN).getLast().line()).isEqualTo("check-pool --sudo # only looks");
+  }
+
+  @Test
+  void theSystemIsPartOfTheAddress() {
+    var inventory = accepting.inventory();
+    says(
+        new Advisor(inventory, AdvisorTest::plan, List.of("--host", "db1", "--sudo"))
+            .extendVolume(DATA),
+        "resize-volume db1:vg/data 6G --sudo");
+    says(
+        new Advisor(inventory, AdvisorTest::plan, List.of("--dir", "my pool")).extendMetadata(OWN),
+        "extend-pool-metadata ./my pool:own 32M");
+  }
+
+  @Test
+  void theToolsOfAnotherHostAreRunThere() {
+    var far = accepting.withShell(new HostShell("me@db1", true)).withSpaces(Map.of());
+    says(
+        List.of(
+            far.look("dmesg | grep -i error"),
+            far.targeted(RemedyAction.LIST_PLANS.of().readOnly())),
+        "ssh me@db1 'sudo dmesg | grep -i error' # only looks",
+        "list-plans --sudo # only looks");
+  }
+
+  @Test
+  void aRefusalNamesNoCommandThatWouldReachAnotherSystem() {
+    says(
+        refusingWith(
+                "it is locked",
+                RemedyAction.UNLOCK_VOLUME.of("vg/data").withInstruction("name its key: {command}"))
+            .repair(THIN),
+        "It cannot be mended now: it is locked; name its key: unlock-volume vg/data --sudo");
+    says(
+        refusingWith(
+                "it has failed",
+                RemedyAction.CHECK_POOL.of().withInstruction("check it with '{command}'"),
+                Remedy.manual("be quick"))
+            .repair(THIN),
+        "It cannot be mended now: it has failed; be quick.");
+  }
+
+  private static Advisor refusingWith(String why, Remedy... remedies) {
+    return advisor(_ -> {
+      throw new StorageFailure.Refused(why, remedies);
+    });
+  }
+
+  @Test
+  void neitherTheNewestSnapshotNorAPolicysNorOneThatIsRefusedIsOfferedForDeletion() {
+    var web = thin("web", null, 0);
+    var volumes =
+        List.of(
+            web,
+            thin("held", "web", 1),
+            thin("hourly", "web", 2).withTags(new TreeSet<>(Set.of("lumeo.policy=hourly"))),
+            thin("large", "web", 4),
+            thin("old", "web", 3),
+            thin("newest", "web", 5));
+    var spaces = new HashMap<String, SnapshotSpace>();
+    for (var name : List.of("held", "hourly", "newest")) {
+      spaces.put(name, new SnapshotSpace(name, 90 * MIB, 0));
+    }
+    spaces.put("large", new SnapshotSpace("large", 30 * MIB, 0));
+    spaces.put("old", new SnapshotSpace("old", 20 * MIB, 0));
+    var advisor =
+        new Advisor(
+                new Inventory(
+                    "here", Instant.EPOCH, List.of(GROUP, THIN), volumes, List.of(), List.of()),
+                change -> {
+                  if (change.equals(new Change.Delete("held"))) {
+                    throw new StorageFailure.Refused("it is held");
+                  }
+                  return plan(change);
+                },
+                List.of())
+            .withSpaces(spaces);
+
+    assertThat(advisor.deleteLargestSnapshot(THIN))
+        .extracting(ChangeRemedies::change)
+        .containsExactly(new Change.Delete("large"));
+    assertThat(advisor.deleteOldestSnapshot(web))
+        .extracting(ChangeRemedies::change)
+        .containsExactly(new Change.Delete("old"));
+  }
+
+  @Test
+  void theCommandIsMadeFromTheChange() {
+    says(accepting.extendVolume(DATA), "resize-volume vg/data 6G --sudo");
+    says(accepting.propose(new Change.GrowFileSystem("data")), "resize-volume vg/data --sudo");
+    says(
+        accepting.propose(new Change.Maintain("vg", Change.Maintenance.RESIZE)),
+        "maintain-lvm resize vg --sudo");
+    assertThatThrownBy(() -> accepting.propose(new Change.Activate("data", false)))
+        .hasMessageContaining("no advice");
+  }
+
+  @Test
+  void aRemedyHoldsItsWholeChange() {
+    for (var change :
+        List.of(
+            new Change.ExtendPoolMetadata("thin", MIB + 512),
+            new Change.ExtendSnapshotStore("snap", MIB),
+            new Change.ExtendVolume("data", MIB, Change.WithFileSystem.GROW),
+            new Change.GrowFileSystem("data"),
+            new Change.SetDiscards("thin", "passdown"),
+            new Change.SetSelfExtension("thin", new Pool.SelfExtension(70, 20, true, null)),
+            new Change.Purge("old"),
+            new Change.AddDevices("vg", List.of("/dev/a b")),
+            new Change.RepairPoolMetadata("thin"),
+            new Change.Activate("data", true),
+            new Change.Maintain("vg", Change.Maintenance.BACKUP))) {
+      assertThat(accepting.propose(change)).map(ChangeRemedies::change).containsExactly(change);
+    }
+  }
+
+  private static void says(List<Remedy> advice, String... lines) {
+    assertThat(advice).extracting(Remedy::line).containsExactly(lines);
+  }
+
+  private static Advisor withRoomFor(long mib) {
+    return advisor(change -> {
+      if (change instanceof Change.ExtendPoolData data && data.sizeBytes() > mib * MIB) {
+        throw new StorageFailure.OutOfSpace("no room", 1);
+      }
+      return plan(change);
+    });
+  }
+
+  private static Plan plan(Change change) {
+    var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
+    return new Plan("", "", change, "", 0, List.of(), steps, List.of(), List.of());
+  }
+
+  private static Advisor advisor(Advisor.Planning planning) {
+    var free = new Inventory.Device("d", "/dev/a b", "", new Usage(MIB, 0), false);
+    return new Advisor(
+        new Inventory(
+            "here",
+            Instant.EPOCH,
+            List.of(GROUP, THIN, OWN),
+            List.of(DATA, SNAPSHOT, LOST, TRASHED, PHOTOS),
+            List.of(free),
+            List.of()),
+        planning,
+        List.of("--sudo"));
+  }
+
+  public static PoolTraits traits(boolean thin) {
+    var remedies =
+        new PoolRemedies(
+            Map.of(
+                "add-devices", RemedyAction.ADD_DEVICE,
+                "extend-snapshot-store", RemedyAction.EXTEND_SNAPSHOT_STORE,
+                "repair-pool-metadata", RemedyAction.REPAIR_LVM_POOL,
+                "activate", RemedyAction.ACTIVATE_VOLUME,
+                "maintain", RemedyAction.MAINTAIN_LVM),
+            "Check {name}.",
+            null,
+            Remedy.manual("Add a disk to {name}."));
+    return new PoolTraits("pool", thin, true, null, thin, null, SnapshotNames.PLAIN, remedies);
+  }
+
+  private static PoolTraits ownTraits() {
+    return new PoolTraits(
+        "Lumeo pool",
+        true,
+        false,
+        null,
+        false,
+        null,
+        SnapshotNames.PLAIN,
+        new PoolRemedies(
+            Map.of(),
+            "Stop who has the pool open; its check says how to go on.",
+            RemedyAction.CHECK_POOL.of().readOnly(),
+            Remedy.manual("Make room on the file system that holds the files of {name}.")));
+  }
+
+  private static Pool pool(String name, PoolTraits traits, Health.State state, long metadataMib) {
+    return new Pool(
+        name,
+        name,
+        traits,
+        name.equals("thin") ? "vg" : null,
+        new Usage(1000 * MIB, 900 * MIB),
+        new Usage(16 * MIB, metadataMib * MIB),
+        4 * MIB,
+        1,
+        null,
+        new TreeSet<>(),
+        new Health(state, ""),
+        Set.of());
+  }
+
+  private static Volume volume(String name, Volume.Kind kind, Health.State state, String... tags) {
+    return new Volume(
+        name,
+        name,
+        kind == Volume.Kind.THIN ? "own" : "vg",
+        kind,
+        5L << 30,
+        null,
+        new Usage(100 * MIB, 0),
+        null,
+        null,
+        new TreeSet<>(List.of(tags)),
+        true,
+        false,
+        false,
+        null,
+        new Health(state, ""),
+        Set.of());
+  }
+}

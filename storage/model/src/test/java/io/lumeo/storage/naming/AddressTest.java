@@ -1,0 +1,50 @@
+package io.lumeo.storage.naming;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+class AddressTest {
+  @Test
+  void theSystemEndsAtTheLastColon() {
+    assertParts("photos", "", "photos");
+    assertParts("/dev/vg0/home", "", "/dev/vg0/home");
+    assertParts("root@db1:vg0/thin/home@monday", "root@db1", "vg0/thin/home@monday");
+    assertParts("ssh://root@db1:22:home", "ssh://root@db1:22", "home");
+    assertParts("./a:b@c:photos", "./a:b@c", "photos");
+    assertParts("./demo:", "./demo", "");
+  }
+
+  private static void assertParts(String text, String system, String path) {
+    assertThat(Address.parse(text)).isEqualTo(new Address(system, path)).hasToString(text);
+  }
+
+  @Test
+  void aFolderHasASlashAndIsQuotedForTheShell() {
+    assertThat(Address.folderOf("demo")).isEmpty();
+    assertThat(Address.folderOf("ssh://db1")).isEmpty();
+    assertThat(Address.folderOf("demo/")).contains(Path.of("demo"));
+    assertThat(new Address(Address.systemOf(Path.of("anna's pool")), "v").quoted())
+        .isEqualTo("'./anna'\\''s pool:v'");
+  }
+
+  @Test
+  void whatIsMalformedIsExplained() {
+    assertRefused("", "it is empty");
+    assertRefused(":photos", "the system before ':' is missing");
+    assertRefused("./demo", "a folder needs a ':'");
+    assertRefused("-oProxyCommand=x:", "cannot begin with '-'");
+    assertRefused("https://db1/photos", "a URL names no system");
+    assertRefused("https://db1:8443/photos", "a URL names no system");
+    assertRefused("@monday", "the volume before '@'");
+    assertRefused("photos@", "one snapshot");
+    assertRefused("photos@a@b", "one snapshot");
+    assertRefused("vg0/", "a name must follow '/'");
+  }
+
+  private static void assertRefused(String text, String why) {
+    assertThatThrownBy(() -> Address.parse(text)).hasMessageContaining(why);
+  }
+}

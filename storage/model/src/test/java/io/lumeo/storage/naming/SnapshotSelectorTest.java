@@ -1,0 +1,140 @@
+package io.lumeo.storage.naming;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.common.json.Records;
+import io.lumeo.storage.InventoryTest;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.health.Health;
+import java.time.Instant;
+import java.time.ZonedDateTime;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class SnapshotSelectorTest {
+  /// Days end at 16:00 UTC there.
+  private static final ZonedDateTime NOW = ZonedDateTime.parse("2026-03-11T09:00+08:00");
+
+  private static final Volume PHOTOS = volume("photos", null, "2026-03-01T00:00:00Z");
+  private static final Volume MONDAY = volume("monday", "photos", "2026-03-09T10:00:00Z");
+  private static final Volume TUESDAY = volume("tuesday", "photos", "2026-03-10T15:59:59Z");
+  private static final Volume MIDNIGHT = volume("midnight", "photos", "2026-03-10T16:00:00Z");
+
+  @Test
+  void aDayMeansTheNewestSnapshotAtItsEndInTheCallersZone() throws StorageFailure {
+    var selector = among(PHOTOS, MIDNIGHT, MONDAY, TUESDAY);
+
+    assertThat(selector.select("photos@yesterday")).isEqualTo(TUESDAY);
+    assertThat(selector.select("photos@2026-03-09")).isEqualTo(MONDAY);
+    assertThat(selector.select("photos@latest")).isEqualTo(MIDNIGHT);
+  }
+
+  @Test
+  void aDateInTheFutureIsOverruledByTheSequenceOrRefused() throws StorageFailure {
+    var future = volume("future", "photos", "2027-04-15T00:00:00Z");
+    var ordered = among(PHOTOS, numbered(future, 1), numbered(MONDAY, 2));
+
+    assertThat(ordered.select("photos@latest").name()).isEqualTo("monday");
+    for (var path : List.of("photos@latest", "photos@yesterday")) {
+      assertThatThrownBy(() -> among(PHOTOS, future, MONDAY).select(path))
+          .isInstanceOf(StorageFailure.Refused.class)
+          .hasMessageContaining("photos@future is dated in the future");
+    }
+  }
+
+  @Test
+  void aClockThatWasSetBackDoesNotChangeTheOrder() throws StorageFailure {
+    var selector = among(PHOTOS, numbered(MIDNIGHT, 1), numbered(MONDAY, 2));
+
+    assertThat(selector.select("photos@latest").name()).isEqualTo("monday");
+    assertThatThrownBy(() -> selector.select("photos@yesterday"))
+        .hasMessageContaining("dated before an older snapshot");
+  }
+
+  @Test
+  void aNameThatTwoVolumesUseNeedsItsVolume() throws StorageFailure {
+    var mail = volume("mail", null, "2026-03-01T00:00:00Z");
+    var aliased =
+        volume("monday+1", "mail", "2026-03-02T00:00:00Z", FlatNamespace.TAG + "monday+1/monday")
+            .resolveAlias();
+    var names = InventoryTest.names(PHOTOS, mail, MONDAY, aliased);
+
+    assertThat(names.snapshot("mail@monday")).isEqualTo(aliased);
+    assertThat(names.snapshotOf(PHOTOS, "monday")).isEqualTo(MONDAY);
+    assertThat(names.inventory().distinctNameOf(MONDAY)).endsWith("photos@monday");
+    assertThatThrownBy(() -> names.snapshot(names.inventory().nameOf(MONDAY)))
+        .hasMessageContainingAll("photos@monday", "mail@monday");
+  }
+
+  private static Volume numbered(Volume snapshot, long sequence) {
+    return Records.with(
+        snapshot, "attributes", new Volume.Attributes(null, null, null, null, null, sequence));
+  }
+
+  @Test
+  void aNameWinsOverATime() throws StorageFailure {
+    var called = volume("latest", "photos", "2026-03-02T00:00:00Z");
+
+    assertThat(among(PHOTOS, called, MONDAY).select("photos@latest")).isEqualTo(called);
+    assertThat(among(PHOTOS, called, MONDAY).select("monday")).isEqualTo(MONDAY);
+  }
+
+  @Test
+  void theTrashIsNotSelected() throws StorageFailure {
+    var trashed = volume("gone", "photos", "2026-03-10T00:00:00Z", OwnTags.trash("tuesday"));
+
+    assertThat(among(PHOTOS, MONDAY, trashed).select("photos@latest")).isEqualTo(MONDAY);
+  }
+
+  @Test
+  void copiesAreFoundByTheNameOfTheirVolumeUnlessTwoHaveIt() throws StorageFailure {
+    var here = volume("c1", "x", "2026-03-09T00:00:00Z", OwnTags.copiedFrom("a", "vg0/photos"));
+    var other = volume("c2", "y", "2026-03-09T00:00:00Z", OwnTags.copiedFrom("b", "photos"));
+
+    assertThat(among(here).select("photos@latest")).isEqualTo(here);
+    assertThatThrownBy(() -> among(here, other).select("photos@latest"))
+        .hasMessageStartingWith("several volumes called photos have copies here");
+  }
+
+  @Test
+  void whatCannotBeSelectedIsExplained() {
+    assertThatThrownBy(() -> among(PHOTOS).select("photos@latest"))
+        .hasMessageContaining("has no snapshot; take one");
+    assertThatThrownBy(() -> among(PHOTOS, MONDAY).select("photos@2026-03-08"))
+        .hasMessageEndingWith("its oldest is db1:vg0/photos@monday, of 2026-03-09");
+    assertThatThrownBy(() -> among(PHOTOS, MONDAY).select("photos@2026-13-01"))
+        .hasMessageContaining("neither a snapshot nor a day");
+    assertThatThrownBy(() -> among(PHOTOS, MONDAY).select("photos@friday"))
+        .isInstanceOf(StorageFailure.NotFound.class);
+  }
+
+  private static SnapshotSelector among(Volume... volumes) {
+    return new SnapshotSelector(InventoryTest.names(volumes), NOW);
+  }
+
+  /// A snapshot if it has an origin. Its uuid is `id-` and its name.
+  private static Volume volume(String name, @Nullable String origin, String at, String... tags) {
+    return new Volume(
+        "id-" + name,
+        name,
+        "p-1",
+        origin == null ? Volume.Kind.THIN : Volume.Kind.THIN_SNAPSHOT,
+        1 << 20,
+        null,
+        null,
+        origin == null ? null : "id-" + origin,
+        Instant.parse(at),
+        new TreeSet<>(List.of(tags)),
+        true,
+        false,
+        origin != null,
+        null,
+        Health.ok(),
+        Set.of());
+  }
+}

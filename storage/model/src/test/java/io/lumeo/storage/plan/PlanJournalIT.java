@@ -1,0 +1,72 @@
+package io.lumeo.storage.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.storage.StorageFailure;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A journal in another user's directory. Needs root.
+class PlanJournalIT {
+  private static final int SERVER = 54321;
+
+  @TempDir Path folder;
+
+  private static PlanJournal<Step> journal(Path folder) {
+    return new PlanJournal<>(folder, Step.class);
+  }
+
+  private static String id(int second) {
+    return PlanId.at(Instant.ofEpochSecond(second), new Random(1)).text();
+  }
+
+  private static PlanEntry<Step> entry(int second) {
+    List<String> none = List.of();
+    var steps = List.of(new Plan.Step("trim it", none, none));
+    var plan = new Plan(id(second), "host", new Change.Trim("v"), "p", 1, none, steps, none, none);
+    var draft = new Draft<>(plan, new TreeSet<>(), List.of(new Step(none, null)));
+    return PlanEntry.begin(draft, Instant.EPOCH);
+  }
+
+  private record Step(List<String> requires, @Nullable String undo) {}
+
+  /// Giving files to other users takes root.
+  @Test
+  void rootListsWhatTheUserOfAServerWroteAndGetsOnlyItsOwnSteps() throws Exception {
+    Files.setAttribute(folder, "unix:uid", SERVER);
+    var journal = journal(folder);
+    for (int i = 1; i <= 3; i++) {
+      journal.write(entry(i));
+    }
+    Files.setAttribute(folder.resolve(id(1) + ".json"), "unix:uid", SERVER);
+    Files.setAttribute(folder.resolve(id(2) + ".json"), "unix:mode", 0664);
+
+    assertThat(journal.unfinished()).hasSize(3);
+    assertThatThrownBy(() -> journal.toResume(id(1)))
+        .isInstanceOf(StorageFailure.Denied.class)
+        .hasMessageContainingAll("the user who began it", "belongs to user " + SERVER);
+    assertThatThrownBy(() -> journal.toResume(id(2))).hasMessageContaining("written by others");
+    assertThat(journal.toResume(id(3))).contains(entry(3));
+    assertThat(Files.getAttribute(folder.resolve("ended"), "unix:uid")).isEqualTo(SERVER);
+  }
+
+  @Test
+  void noLinkIsReadOrWrittenThrough(@TempDir Path elsewhere) throws Exception {
+    Files.setAttribute(folder, "unix:uid", SERVER);
+    var secret = Files.write(elsewhere.resolve("secret"), entry(1).encode());
+    Files.createLink(folder.resolve(id(2) + ".json.new"), secret);
+    journal(folder).write(entry(2));
+    assertThat(secret).hasBinaryContent(entry(1).encode());
+
+    Files.createSymbolicLink(folder.resolve(id(1) + ".json"), secret);
+    assertThatThrownBy(() -> journal(folder).toResume(id(1))).hasMessageContaining("is a link");
+  }
+}

@@ -1,0 +1,116 @@
+package io.lumeo.storage.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// A journal gives back what it was given, and refuses what is damaged.
+class PlanJournalTest {
+
+  @TempDir Path folder;
+
+  private static PlanJournal<Step> journal(Path folder) {
+    return new PlanJournal<>(folder, Step.class);
+  }
+
+  private static String id(int second) {
+    return PlanId.at(Instant.ofEpochSecond(second), new Random(1)).text();
+  }
+
+  private static PlanEntry<Step> entry(int second) {
+    List<String> none = List.of();
+    var steps = List.of(new Plan.Step("trim it", none, none));
+    var plan = new Plan(id(second), "host", new Change.Trim("v"), "p", 1, none, steps, none, none);
+    var draft = new Draft<>(plan, new TreeSet<>(), List.of(new Step(none, null)));
+    return PlanEntry.begin(draft, Instant.EPOCH);
+  }
+
+  private record Step(List<String> requires, @Nullable String undo) {}
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '^',
+      textBlock =
+          """
+          "version" : 3          | "version" : 2     | it is of version 2
+          "version" : 3          | "other" : 3       | it is not a journal of Lumeo's
+          "version" : 3          | "version          | the file is not JSON
+          "trim"                 | "java.io.File"    | type 'java.io.File' is not known
+          "requires" : [ ],      | ^^                | field 'requires' is missing
+          "waiting"              | ^^                | differ in number
+          "id" : "               | "id" : "../       | is not the name of a plan
+          """)
+  void aDamagedOrForeignEntryIsRefused(String intact, String damaged, String message)
+      throws IOException, StorageFailure {
+    var journal = journal(folder);
+    journal.write(entry(0));
+    assertThat(journal.unfinished()).containsExactly(entry(0).unfinished());
+
+    var file = folder.resolve(id(0) + ".json");
+    Files.writeString(file, Files.readString(file).replace(intact, damaged));
+
+    assertThatThrownBy(journal::unfinished)
+        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .hasMessageContainingAll(file.toString(), message, "move the file away");
+  }
+
+  @Test
+  void whatIsUnfinishedIsFoundAgainOldestFirst() throws StorageFailure {
+    assertThat(journal(folder.resolve("none")).unfinished()).isEmpty();
+    var written = List.of(entry(1), entry(2), entry(3));
+    for (var entry : written) {
+      journal(folder).write(entry);
+    }
+    assertThat(journal(folder).unfinished())
+        .isEqualTo(written.stream().map(PlanEntry::unfinished).toList());
+    assertThat(journal(folder).toResume(id(2))).contains(written.get(1));
+    assertThat(journal(folder).toResume(id(4))).isEmpty();
+  }
+
+  @Test
+  void whatHasEndedIsKeptForAWhileAndNoLongerUnfinished() throws StorageFailure, IOException {
+    for (int i = 0; i < 210; i++) {
+      journal(folder).write(entry(i).ended("done"));
+    }
+    assertThat(journal(folder).unfinished()).isEmpty();
+    try (var files = Files.list(folder.resolve("ended"))) {
+      assertThat(files.map(file -> file.getFileName().toString()))
+          .hasSize(200)
+          .doesNotContain(id(9) + ".json")
+          .contains(id(10) + ".json", id(209) + ".json");
+    }
+  }
+
+  @Test
+  void aTornFileIsSaidAloudAndAHalfWrittenOneIsNone() throws StorageFailure, IOException {
+    journal(folder).write(entry(1));
+    Files.writeString(folder.resolve(id(1) + ".json.new"), "1");
+    assertThat(journal(folder).unfinished()).hasSize(1);
+    Files.writeString(folder.resolve(id(1) + ".json"), "1");
+    assertThatThrownBy(() -> journal(folder).unfinished())
+        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .hasMessageContaining("cannot be read");
+  }
+
+  @Test
+  void aJournalThatCannotBeWrittenStopsThePlan() throws IOException {
+    var file = Files.writeString(folder.resolve("file"), "in the way");
+    assertThatThrownBy(() -> journal(file).write(entry(1)))
+        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .hasMessageContaining("nothing is changed");
+  }
+}
