@@ -53,8 +53,8 @@ class DriversTest {
   @Test
   void onlyWhoReadsOrOpensALocationKnowsItsKind() {
     onlyKnownTo(
-        "configuration.HostSettings.(LocalLvm|RemoteLvm|LumeoPool|Provided)",
-        DRIVERS + "|configuration.(HostSettings|HostKeys)");
+        "configuration.settings.HostSettings.(LocalLvm|RemoteLvm|LumeoPool|Provided)",
+        DRIVERS + "|configuration.settings.(HostSettings|HostKeys)");
   }
 
   @Test
@@ -62,12 +62,12 @@ class DriversTest {
     var drivers =
         List.of("io.lumeo.pools", "io.lumeo.lvm", "io.lumeo.ceph", "io.lumeo.cluster.driver");
     var builders = Production.CLASSES.get("io.lumeo.storage.plan.PlanBuilder").getSubclasses();
-    assertThat(builders.stream().map(type -> type.getPackageName()))
+    assertThat(builders.stream().map(type -> type.getPackageName().replace(".plan", "")))
         .containsOnlyOnceElementsOf(drivers);
 
     var calls =
         Production.CLASSES.stream()
-            .filter(type -> drivers.contains(type.getPackageName()))
+            .filter(type -> drivers.stream().anyMatch(type.getPackageName()::startsWith))
             .flatMap(type -> type.getCodeUnitCallsFromSelf().stream())
             .map(call -> call.getTargetOwner().getSimpleName() + "." + call.getName())
             .collect(Collectors.toSet());

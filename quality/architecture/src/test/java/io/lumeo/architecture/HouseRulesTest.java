@@ -8,6 +8,9 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
 import java.io.PrintStream;
+import java.lang.module.ModuleFinder;
+import java.lang.module.ModuleReference;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /// The house rules of CODE.md that a compiler does not check.
 class HouseRulesTest {
   private static final String[] ENGINE = {
-    "io.lumeo.block", "io.lumeo.block.linux", "io.lumeo.persistentdata", "io.lumeo.thin"
+    "io.lumeo.block", "io.lumeo.block.linux", "io.lumeo.persistentdata", "io.lumeo.thin.."
   };
 
   @Test
@@ -43,7 +46,7 @@ class HouseRulesTest {
     check(
         noClasses()
             .that()
-            .resideOutsideOfPackages("io.lumeo.cli", "io.lumeo.server", "io.lumeo.benchmarks")
+            .resideOutsideOfPackages("io.lumeo.cli", "io.lumeo.server..", "io.lumeo.benchmarks..")
             .should()
             .accessField(System.class, "out")
             .orShould()
@@ -127,8 +130,25 @@ class HouseRulesTest {
   }
 
   @Test
-  void publicFieldsAreFinal() {
-    check(fields().that().arePublic().should().beFinal());
+  void fieldsOfExportedPackagesAreFinalIfPublic() {
+    var internal =
+        ModuleFinder.of(Production.outputs().toArray(Path[]::new)).findAll().stream()
+            .map(ModuleReference::descriptor)
+            .flatMap(module ->
+                module.packages().stream()
+                    .filter(name ->
+                        module.exports().stream()
+                            .noneMatch(export -> export.source().equals(name))))
+            .toArray(String[]::new);
+    check(
+        fields()
+            .that()
+            .arePublic()
+            .and()
+            .areDeclaredInClassesThat()
+            .resideOutsideOfPackages(internal)
+            .should()
+            .beFinal());
   }
 
   private static GivenClassesConjunction engine() {

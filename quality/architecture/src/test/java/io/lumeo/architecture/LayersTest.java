@@ -11,11 +11,15 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -43,7 +47,7 @@ class LayersTest {
           "configuration",
           "audit",
           "alerts",
-          "doctor",
+          "reports.doctor",
           "reports");
 
   /// Package → the packages of ours that it may use besides itself. What is not a key does not
@@ -52,7 +56,7 @@ class LayersTest {
       new TreeMap<>(
           Map.ofEntries(
               entry("problem", Set.of()),
-              entry("format", Set.of()),
+              entry("common", Set.of()),
               entry("block", Set.of("block.linux")),
               entry("block.linux", Set.of("block")),
               entry("persistentdata", Set.of("block")),
@@ -63,7 +67,7 @@ class LayersTest {
               entry("lvm", Set.of("storage", "commands")),
               entry("ceph", Set.of("storage", "commands")),
               entry("copies", Set.of("storage")),
-              entry("buckets", Set.of("copies", "storage")),
+              entry("copies.buckets", Set.of("copies", "storage")),
               entry("state", Set.of()),
               entry("policies", Set.of("storage")),
               entry("forecasts", Set.of("storage", "state")),
@@ -74,7 +78,7 @@ class LayersTest {
               entry("agent", AGENT),
               entry("agent.runs", AGENT),
               entry("agent.watch", AGENT),
-              entry("doctor", Set.of("storage", "alerts", "policies")),
+              entry("reports.doctor", Set.of("storage", "alerts", "policies")),
               entry("tuning", Set.of("storage", "commands", "lvm", "forecasts")),
               entry("nbd", Set.of("block")),
               entry("pools", Set.of("storage", "thin", "block")),
@@ -115,7 +119,7 @@ class LayersTest {
               entry(
                   "cluster.backup",
                   Set.of(
-                      "buckets",
+                      "copies.buckets",
                       "cluster.metadata",
                       "cluster.network",
                       "cluster.protocol",
@@ -151,7 +155,7 @@ class LayersTest {
                       "storage",
                       "block")),
               entry("accounts", Set.of("http", "state", "storage", "block")),
-              entry("oidc", Set.of("http")),
+              entry("accounts.oidc", Set.of("http")),
               entry("http", Set.of("block", "storage")),
               entry("s3", Set.of("cluster.files", "cluster.protocol", "http", "storage", "block")),
               entry(
@@ -163,7 +167,7 @@ class LayersTest {
                       "service",
                       "accounts",
                       "http",
-                      "oidc",
+                      "accounts.oidc",
                       "state",
                       "storage",
                       "pools",
@@ -180,7 +184,7 @@ class LayersTest {
                       "alerts",
                       "audit",
                       "block",
-                      "buckets",
+                      "copies.buckets",
                       "cluster.backup",
                       "cluster.driver",
                       "cluster.files",
@@ -189,7 +193,7 @@ class LayersTest {
                       "commands.helper",
                       "configuration",
                       "copies",
-                      "doctor",
+                      "reports.doctor",
                       "forecasts",
                       "fuse",
                       "lvm",
@@ -259,9 +263,9 @@ class LayersTest {
                       "agent.watch",
                       "audit",
                       "block",
-                      "buckets",
+                      "copies.buckets",
                       "configuration",
-                      "doctor",
+                      "reports.doctor",
                       "forecasts",
                       "policies",
                       "storage",
@@ -274,7 +278,7 @@ class LayersTest {
                       "cluster.backup",
                       "alerts",
                       "audit",
-                      "buckets",
+                      "copies.buckets",
                       "cli",
                       "cli.pools",
                       "cli.operations",
@@ -287,7 +291,7 @@ class LayersTest {
                       "configuration",
                       "state",
                       "accounts",
-                      "oidc",
+                      "accounts.oidc",
                       "rest",
                       "service",
                       "rest.operations",
@@ -354,7 +358,7 @@ class LayersTest {
   private static void checkArrow(String from, Set<String> to) {
     var known = new TreeSet<>(to.stream().map(LayersTest::ours).toList());
     known.add(ours(from));
-    known.add(ours("format"));
+    known.add(ours("common"));
     known.add(ours("problem")); // every package may report problems
     classes()
         .that(
@@ -371,6 +375,43 @@ class LayersTest {
                 }))
         .allowEmptyShould(true)
         .check(Production.CLASSES);
+  }
+
+  @Test
+  void noModuleUsesAHigherLayer() {
+    var ranks = new HashMap<String, Integer>();
+    for (var type : Production.CLASSES) {
+      var file = Path.of(type.getSource().orElseThrow().getUri());
+      ranks.put(
+          type.getName(),
+          Production.LAYERS.indexOf(Production.ROOT.relativize(file).getName(0).toString()));
+    }
+    assertThat(Set.copyOf(ranks.values())).hasSameSizeAs(Production.LAYERS).doesNotContain(-1);
+    assertThat(
+            Production.CLASSES.stream()
+                .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+                .filter(use ->
+                    ranks.getOrDefault(use.getTargetClass().getName(), 0)
+                        > ranks.get(use.getOriginClass().getName())))
+        .isEmpty();
+  }
+
+  @Test
+  void everyPackageFitsOnAScreen() {
+    Production.sourceFiles().stream()
+        .collect(Collectors.groupingBy(Path::getParent, Collectors.counting()))
+        .forEach((directory, files) ->
+            assertThat(files).as("files in %s", directory).isLessThanOrEqualTo(40));
+  }
+
+  @Test
+  void theArchitecturePageListsEveryModule() {
+    assertThat(Production.ROOT.resolve("ARCHITECTURE.md"))
+        .content()
+        .contains(
+            Production.modules().stream()
+                .map(module -> "| `%s` |".formatted(Production.ROOT.relativize(module)))
+                .toList());
   }
 
   @Test
@@ -419,9 +460,12 @@ class LayersTest {
     return "io.lumeo." + leaf;
   }
 
-  /// The package of a class. All packages of the service module count as one.
+  /// The nearest enclosing package that has arrows of its own.
   private static String layerOf(JavaClass type) {
-    var name = type.getPackageName();
-    return name.startsWith(ours("service.")) ? ours("service") : name;
+    return ARROWS.keySet().stream()
+        .map(LayersTest::ours)
+        .filter(name -> (type.getPackageName() + ".").startsWith(name + "."))
+        .max(Comparator.comparingInt(String::length))
+        .orElse(type.getPackageName());
   }
 }

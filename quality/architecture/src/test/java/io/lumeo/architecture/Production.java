@@ -62,7 +62,7 @@ final class Production {
         .toList();
   }
 
-  private static List<Path> outputs() {
+  static List<Path> outputs() {
     return modules().stream().map(module -> module.resolve("target/classes")).toList();
   }
 

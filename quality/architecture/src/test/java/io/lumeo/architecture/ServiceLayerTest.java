@@ -54,8 +54,7 @@ class ServiceLayerTest {
       var owner = call.getTargetOwner();
       return owner
               .getName()
-              .matches(
-                  "io.lumeo.(thin|pools|lvm|ceph|cluster|buckets|copies|s3|fuse|nbd|commands)[.].*")
+              .matches("io.lumeo.(thin|pools|lvm|ceph|cluster|copies|s3|fuse|nbd|commands)[.].*")
           && !owner.isRecord()
           && !owner.isEnum();
     });

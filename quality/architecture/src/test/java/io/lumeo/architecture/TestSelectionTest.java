@@ -21,7 +21,7 @@ class TestSelectionTest {
       Pattern.compile("(?m)(^ *@Nightly|^ *@SeededTest.*nightly|Repetitions\\.of\\()");
 
   /// Modules that meet real processes only in the nightly check, for lack of time.
-  private static final List<String> ONLY_NIGHTLY = List.of("backup", "buckets", "erasure");
+  private static final List<String> ONLY_NIGHTLY = List.of("backup", "erasure");
 
   @Test
   void everyCompatibilityTestSaysWhatItProvesAndEveryModuleIsProved() throws IOException {
