@@ -1,6 +1,7 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.thin.metadata.DeviceState;
 import io.lumeo.thin.metadata.Mapping;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;

@@ -5,6 +5,7 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.thin.metadata.DataBlocks;
+import io.lumeo.thin.metadata.DeviceState;
 import io.lumeo.thin.metadata.Mapping;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.Superblock;
@@ -338,9 +339,18 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Changes the settings of a device (size, quota, external origin) for all its handles; does
-  /// nothing when nobody has it open.
-  public void changeSettings(ThinId id, Consumer<DeviceState> change) {
+  /// Limits how many data blocks the open handles of a device may map.
+  public void setQuota(ThinId id, long quotaBlocks) {
+    changeSettings(id, device -> device.quotaBlocks = quotaBlocks);
+  }
+
+  /// Sets the size that the open handles of a device see.
+  public void setSize(ThinId id, long sizeBytes) {
+    changeSettings(id, device -> device.resize(sizeBytes));
+  }
+
+  /// Does nothing if the device is not open.
+  void changeSettings(ThinId id, Consumer<DeviceState> change) {
     state.lock();
     try {
       var device = metadata().pinned(id);

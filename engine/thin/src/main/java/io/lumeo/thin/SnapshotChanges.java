@@ -2,6 +2,7 @@ package io.lumeo.thin;
 
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
+import io.lumeo.thin.metadata.DeviceState;
 import io.lumeo.thin.metadata.Mapping;
 import io.lumeo.thin.metadata.PoolMetadata;
 import java.io.IOException;

@@ -4,6 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
+import io.lumeo.thin.metadata.DeviceState;
 import io.lumeo.thin.metadata.Mapping;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -456,7 +457,7 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  private void zeroBeyondEnd(DeviceState.Shrink shrink, long from, long to) throws IOException {
+  private void zeroBeyondEnd(Shrink shrink, long from, long to) throws IOException {
     if (pool.metadata().lookup(state, from / blockBytes) != Mapping.HOLE) {
       zeroPiece(from, to, (_, _) -> requireInForce(shrink));
     }
@@ -493,8 +494,8 @@ public final class ThinDevice implements BlockDevice {
   /// @return what is to be recorded while it [is in force][#requireInForce]
   /// @throws StorageException.Busy if another changed the size or the content meanwhile, which then
   ///   are left alone
-  public DeviceState.Shrink shrink(long newSizeBytes) throws IOException {
-    DeviceState.Shrink shrink;
+  public Shrink shrink(long newSizeBytes) throws IOException {
+    Shrink shrink;
     // I/O that was let through before is over, so that what it mapped is found.
     try (var _ = pool.stripes.hold(List.of(state.id))) {
       checkWritable(newSizeBytes, sizeBytes() - newSizeBytes);
@@ -516,7 +517,7 @@ public final class ThinDevice implements BlockDevice {
 
   /// Refuses to go on with a shrink after another has changed the size or the content: what is
   /// there now is not what it was to give back.
-  public void requireInForce(DeviceState.Shrink shrink) throws StorageException {
+  public void requireInForce(Shrink shrink) throws StorageException {
     requireOpen();
     if (state.shrink != shrink) {
       throw new StorageException.Busy(
@@ -526,7 +527,7 @@ public final class ThinDevice implements BlockDevice {
   }
 
   /// A shrink failed: the device is as large again as it was, if nobody has said otherwise since.
-  public void takeBack(DeviceState.Shrink shrink, long sizeBytes) {
+  public void takeBack(Shrink shrink, long sizeBytes) {
     pool.changeSettings(
         state.id,
         device -> {
@@ -695,6 +696,17 @@ public final class ThinDevice implements BlockDevice {
       try (var _ = pool.stripes.hold(List.of(state.id))) {
         pool.closeDevice(state);
       }
+    }
+  }
+
+  /// One shrink, from when the device is smaller until that is recorded. Known by itself: two of
+  /// the same size are not the same.
+  public static final class Shrink {
+    /// Up to where there may be something to give back.
+    public final long fromBytes;
+
+    public Shrink(long fromBytes) {
+      this.fromBytes = fromBytes;
     }
   }
 }

@@ -16,7 +16,6 @@ import io.lumeo.persistentdata.ValueType;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.thin.ClosingNote;
 import io.lumeo.thin.DeviceDetails;
-import io.lumeo.thin.DeviceState;
 import io.lumeo.thin.Pool;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;

@@ -340,7 +340,7 @@ public final class VolumeRegistry implements Closeable {
     try (var _ = lock()) {
       var before = known(id);
       var after = update(before, volume -> volume.withQuota(quotaBytes));
-      pool.changeSettings(before.id(), state -> state.quotaBlocks = quotaBlocks(after));
+      pool.setQuota(before.id(), quotaBlocks(after));
       return after;
     }
   }
@@ -359,7 +359,7 @@ public final class VolumeRegistry implements Closeable {
       var device =
           pool.openDevice(
               volume.id(), volume.sizeBytes(), volume.isSnapshot(), externalOrigin(volume));
-      pool.changeSettings(volume.id(), state -> state.quotaBlocks = quotaBlocks(volume));
+      pool.setQuota(volume.id(), quotaBlocks(volume));
       return device;
     }
   }

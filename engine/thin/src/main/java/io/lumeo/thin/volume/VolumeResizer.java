@@ -1,7 +1,6 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.DeviceState;
 import io.lumeo.thin.Pool;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
@@ -64,7 +63,7 @@ final class VolumeResizer {
     }
   }
 
-  private static DeviceState.Shrink shrink(ThinDevice device, Volume before, long sizeBytes)
+  private static ThinDevice.Shrink shrink(ThinDevice device, Volume before, long sizeBytes)
       throws IOException {
     try {
       return device.shrink(sizeBytes);
@@ -74,7 +73,7 @@ final class VolumeResizer {
   }
 
   private Volume recordShrunk(
-      Volume before, ThinDevice device, DeviceState.Shrink shrink, long sizeBytes)
+      Volume before, ThinDevice device, ThinDevice.Shrink shrink, long sizeBytes)
       throws IOException {
     try (var _ = registry.lock()) {
       // A rollback to a snapshot of the old size changes nothing in the catalogue.
@@ -86,7 +85,7 @@ final class VolumeResizer {
   }
 
   /// A shrink failed: handles are as large again as the catalogue says.
-  private void openAsListed(ThinDevice device, DeviceState.Shrink shrink, Exception cause) {
+  private void openAsListed(ThinDevice device, ThinDevice.Shrink shrink, Exception cause) {
     try (var _ = registry.lock()) {
       device.takeBack(shrink, registry.known(device.id()).sizeBytes());
     } catch (StorageException e) {
@@ -101,7 +100,7 @@ final class VolumeResizer {
         throw changedMeanwhile(now);
       }
       var after = registry.update(now, volume -> volume.withSize(sizeBytes));
-      pool.changeSettings(before.id(), state -> state.resize(sizeBytes));
+      pool.setSize(before.id(), sizeBytes);
       return after;
     }
   }

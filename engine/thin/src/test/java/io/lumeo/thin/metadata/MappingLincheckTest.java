@@ -3,7 +3,6 @@ package io.lumeo.thin.metadata;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;
-import io.lumeo.thin.DeviceState;
 import io.lumeo.thin.Pool;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;

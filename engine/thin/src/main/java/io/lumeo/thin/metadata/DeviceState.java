@@ -1,6 +1,9 @@
-package io.lumeo.thin;
+package io.lumeo.thin.metadata;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.thin.DeviceDetails;
+import io.lumeo.thin.ThinDevice.Shrink;
+import io.lumeo.thin.ThinId;
 import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +18,7 @@ public final class DeviceState {
   public final ThinId id;
   public final StampedLock tree = new StampedLock();
   final long transactionId;
-  final int creationTime;
+  public final int creationTime;
 
   public long root;
   public volatile long mappedBlocks;
@@ -32,16 +35,16 @@ public final class DeviceState {
   public boolean condemned;
 
   /// How many blocks are set aside for holes of this device; guarded by the metadata lock.
-  long reservedBlocks;
+  public long reservedBlocks;
 
-  volatile long sizeBytes;
+  public volatile long sizeBytes;
 
   /// The shrink that is under way, if it is still in force: whoever changes the size or the content
   /// meanwhile takes it away. Set with all stripes held.
-  volatile @Nullable Shrink shrink;
+  public volatile @Nullable Shrink shrink;
 
   public volatile long quotaBlocks = Long.MAX_VALUE;
-  volatile @Nullable BlockDevice externalOrigin;
+  public volatile @Nullable BlockDevice externalOrigin;
 
   /// Set when the device is gone after an aborted transaction: its creation was never committed.
   public volatile boolean lost;
@@ -55,20 +58,9 @@ public final class DeviceState {
     this.snapshotTime = details.snapshotTime();
   }
 
-  /// One shrink, from when the device is smaller until that is recorded. Known by itself: two of
-  /// the same size are not the same.
-  public static final class Shrink {
-    /// Up to where there may be something to give back.
-    final long fromBytes;
-
-    private Shrink(long fromBytes) {
-      this.fromBytes = fromBytes;
-    }
-  }
-
   /// Makes the device smaller. The caller holds all stripes. A shrink that was under way leaves to
   /// this one what it has not given back.
-  Shrink shrink(long newSizeBytes) {
+  public Shrink shrink(long newSizeBytes) {
     var underWay = shrink;
     var begun = new Shrink(underWay == null ? sizeBytes : underWay.fromBytes);
     sizeBytes = newSizeBytes;
@@ -83,10 +75,10 @@ public final class DeviceState {
   }
 
   /// What the pool's metadata does not say of a device, and its content goes with.
-  record Settings(long sizeBytes, @Nullable BlockDevice externalOrigin) {}
+  public record Settings(long sizeBytes, @Nullable BlockDevice externalOrigin) {}
 
   /// Takes over other settings and returns those until now. The caller holds the metadata lock.
-  Settings exchange(Settings others) {
+  public Settings exchange(Settings others) {
     var before = new Settings(sizeBytes, externalOrigin);
     resize(others.sizeBytes());
     externalOrigin = others.externalOrigin();
