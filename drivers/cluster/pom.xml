@@ -45,9 +45,5 @@
       <artifactId>testing</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>io.lumeo</groupId>
-      <artifactId>storage</artifactId>
-    </dependency>
   </dependencies>
 </project>
