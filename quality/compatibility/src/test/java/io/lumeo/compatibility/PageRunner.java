@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import org.assertj.core.api.SoftAssertions;
 
 /// Runs the commands of a page as a reader would, and compares what they print: in an empty folder,
 /// with `lumeo` on the path, mounts and all.
@@ -85,9 +86,11 @@ public record PageRunner(Path scratch) {
   private static void compare(Document document, String text) {
     var outputs = document.outputs(text);
     assertThat(outputs).hasSameSizeAs(document.steps());
+    var softly = new SoftAssertions();
     for (int i = 0; i < outputs.size(); i++) {
       var step = document.steps().get(i);
-      assertThat(step.prints(outputs.get(i)))
+      softly
+          .assertThat(step.prints(outputs.get(i)))
           .as(
               "%s:%d prints%n%s%nand not%n%s",
               ROOT.relativize(document.file()),
@@ -96,6 +99,7 @@ public record PageRunner(Path scratch) {
               String.join("\n", step.expected()))
           .isTrue();
     }
+    softly.assertAll();
   }
 
   private record Output(Process process, String text) {}
