@@ -105,7 +105,10 @@ class ClusterVolumesTest {
     assertThat(cluster.refused(ExitCode.USAGE, "cluster adopt 1 east:new --over west:db@monday"))
         .contains("name different systems");
     var gateway = cluster.nodes().nbdSocket(1).getParent();
-    var blind = LumeoInProcess.run("volume mount db@monday DIR -n --dir " + gateway, folder);
+    assertThat(
+            LumeoInProcess.run("volume mount db@monday DIR -n --dir " + gateway, folder).output())
+        .contains("mount 'db@monday'");
+    var blind = LumeoInProcess.run("volume mount elsewhere/db DIR -n --dir " + gateway, folder);
     assertThat(blind.exitCode()).isEqualTo(ExitCode.USAGE.code());
     assertThat(blind.output()).contains("cannot be looked up");
     var extents = LumeoInProcess.run("cluster extents DIR/c:db@latest", folder);

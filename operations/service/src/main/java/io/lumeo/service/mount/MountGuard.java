@@ -3,6 +3,7 @@ package io.lumeo.service.mount;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.naming.NameResolver;
 import io.lumeo.storage.plan.Change;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,9 +40,14 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
           default -> List.of();
         };
     if (!uuids.isEmpty() && MountRecords.mayExist(directory)) {
-      for (var volume : system.outline().volumes()) {
+      var names = new NameResolver(system.outline());
+      for (var volume : names.inventory().volumes()) {
         if (uuids.contains(volume.uuid())) {
           requireUnmounted(volume.storedName());
+          var origin = names.anyOrigin(volume);
+          if (volume.isSnapshot() && origin.isPresent()) {
+            requireUnmounted(origin.get().name() + "@" + volume.name());
+          }
         }
       }
     }

@@ -51,7 +51,9 @@ final class MountRecords {
   ///
   /// @throws StorageException.Denied if another user could have written it
   Optional<Mount> read(String volume) throws IOException {
-    Volumes.checkName(volume);
+    for (var part : volume.split("@", 2)) {
+      Volumes.checkName(part);
+    }
     try (var records = open()) {
       var tree = Json.read("the file", records.read(volume + RECORD, MAX_BYTES));
       var mount = Records.fromTree(tree, Mount.class);

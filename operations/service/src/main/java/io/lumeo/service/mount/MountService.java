@@ -136,7 +136,8 @@ public record MountService(LocalContext context) {
     }
   }
 
-  /// Empty for a plain name.
+  /// Empty for a plain name, and for `VOLUME@SNAPSHOT` without credentials: the gateway resolves
+  /// these as export names.
   private Optional<Volume> lookUp(Path folder, Address address) throws StorageFailure, IOException {
     var path = address.path();
     if (!path.contains("@") && !path.contains("/")) {
@@ -144,8 +145,11 @@ public record MountService(LocalContext context) {
     }
     var gateway = GatewayFolder.at(folder);
     if (gateway.isPresent() && !gateway.get().hasCredentials()) {
+      if (!path.contains("/")) {
+        return Optional.empty();
+      }
       throw new StorageException.InvalidArgument(
-          "'%s' cannot be looked up, as %s has no administrator's credentials of yours; give the own name of the volume or snapshot, without '@' or '/'"
+          "'%s' cannot be looked up, as %s has no administrator's credentials of yours; use VOLUME or VOLUME@SNAPSHOT, without a pool"
               .formatted(path, folder));
     }
     return Optional.of(find(folder, address));

@@ -52,7 +52,8 @@ final class Mounts {
 
   /// What to mount, where, and what to make when it is new.
   ///
-  /// @param name the stored name, under which the mount is recorded
+  /// @param name the key of the mount record: the stored name, or `VOLUME@SNAPSHOT` if there are no
+  ///   credentials to look that up
   /// @param export its NBD export name
   /// @param written whether the volume holds anything, recognized or not, or shows what a file does
   /// @param suid whether set-user-ID bits and file capabilities take effect
