@@ -75,7 +75,8 @@ public final class StatusBoard {
     for (var volume : inventory.volumes()) {
       var health = volume.health();
       if (!health.isOk() && !NameResolver.isTrashed(volume)) {
-        found.add(new Condition(Status.of(health), inventory.nameOf(volume), health.reason()));
+        found.add(
+            new Condition(Status.of(health), inventory.displayNameOf(volume), health.reason()));
       }
     }
     return found.stream()

@@ -130,6 +130,11 @@ public record Inventory(
         + volume.storedName();
   }
 
+  /// As [#nameOf(Volume)], but `vg0/home@monday` for a snapshot that is stored under an alias.
+  public String displayNameOf(Volume volume) {
+    return volume.attributes().alias() == null ? nameOf(volume) : distinctNameOf(volume);
+  }
+
   /// As [#nameOf(Volume)], but `vg0/home@monday` if the name alone is ambiguous. Scans all volumes.
   public String distinctNameOf(Volume volume) {
     boolean isUnique =

@@ -108,7 +108,7 @@ record SnapshotChecks(
   // --- all snapshots
 
   private void ambiguous(Volume origin, String reference) {
-    var name = name(origin);
+    var name = host.inventory().nameOf(origin);
     problems.add(
         ProblemCode.AMBIGUOUS_AT_BOOT,
         origin,
@@ -151,6 +151,6 @@ record SnapshotChecks(
   }
 
   private String name(Volume volume) {
-    return host.inventory().nameOf(volume);
+    return host.inventory().displayNameOf(volume);
   }
 }

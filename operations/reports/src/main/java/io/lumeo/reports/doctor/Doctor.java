@@ -92,7 +92,8 @@ public final class Doctor {
     for (var volume : inventory.volumes()) {
       var store = volume.data();
       if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT && store != null) {
-        gauges.add(Gauge.of(inventory.nameOf(volume) + " store", store, limits.snapshotStore()));
+        gauges.add(
+            Gauge.of(inventory.displayNameOf(volume) + " store", store, limits.snapshotStore()));
       }
     }
     return gauges;

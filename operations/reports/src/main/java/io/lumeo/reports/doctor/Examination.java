@@ -37,13 +37,13 @@ public record Examination(
   /// The same for a host where Lumeo's growth rules extend some things. LVM's own autoextend would
   /// keep Lumeo from doing so.
   ///
-  /// @param extended their names
+  /// @param extended their uuids
   /// @param watched whether an agent is seen to run that does it
   public Examination whereLumeoExtends(Set<String> extended, boolean watched) {
     var others = new ArrayList<Problem>();
     for (var finding : findings) {
       if (!Doctor.isCuredByGrowth(finding.code(), finding.severity() == Severity.INFO)
-          || !extended.contains(finding.subject())) {
+          || !extended.contains(finding.subjectId())) {
         others.add(finding);
       } else if (!watched) {
         others.add(

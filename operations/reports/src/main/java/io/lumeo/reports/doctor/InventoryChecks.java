@@ -164,6 +164,6 @@ record InventoryChecks(Advisor advisor, ProblemCollector problems) {
   }
 
   private String name(Volume volume) {
-    return advisor.inventory().nameOf(volume);
+    return advisor.inventory().displayNameOf(volume);
   }
 }

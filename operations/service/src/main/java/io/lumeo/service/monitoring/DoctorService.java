@@ -103,7 +103,7 @@ public record DoctorService(LocalContext context) {
                 GrowthItem.of(inventory.system(), inventory, rules.growth(), ForecastSource.none())
                     .stream())
             .filter(item -> item.rule().mode() == GrowthRule.Mode.MANAGED)
-            .flatMap(item -> inventory.nameOf(item.uuid()).stream())
+            .map(GrowthItem::uuid)
             .collect(Collectors.toUnmodifiableSet());
     return extended.isEmpty()
         ? examination

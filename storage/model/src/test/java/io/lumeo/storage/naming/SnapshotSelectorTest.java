@@ -67,6 +67,7 @@ class SnapshotSelectorTest {
     assertThat(names.snapshot("mail@monday")).isEqualTo(aliased);
     assertThat(names.snapshotOf(PHOTOS, "monday")).isEqualTo(MONDAY);
     assertThat(names.inventory().distinctNameOf(MONDAY)).endsWith("photos@monday");
+    assertThat(names.inventory().displayNameOf(aliased)).endsWith("mail@monday");
     assertThatThrownBy(() -> names.snapshot(names.inventory().nameOf(MONDAY)))
         .hasMessageContainingAll("photos@monday", "mail@monday");
   }
