@@ -24,6 +24,8 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Generates test values of a record or sealed interface by reflection. Every permitted subtype and
@@ -91,7 +93,12 @@ public final class RecordSamples {
     } else if (raw == SortedSet.class) {
       return List.of(new TreeSet<Object>(items), new TreeSet<>());
     }
-    return raw == Set.class ? List.of(Set.copyOf(items)) : List.of(items, List.of());
+    if (raw == Set.class) {
+      return List.of(Set.copyOf(items));
+    }
+    // Several short lists, so that nested lists stay within the size limit of a message.
+    return Stream.concat(items.stream().gather(Gatherers.windowFixed(32)), Stream.of(List.of()))
+        .toList();
   }
 
   /// The nth record has the nth value of each component.
