@@ -32,6 +32,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -165,6 +166,30 @@ class UnreliableHostTest {
     }
   }
 
+  @Test
+  void anIncompleteGroupIsDeletedAndCreatedAgainAfterACrash() throws Exception {
+    try (var story = new Story()) {
+      story.round();
+      story.place.time.pass(Duration.ofHours(1));
+      var afterFirstSnapshot =
+          new Random(0) {
+            @Override
+            public double nextDouble() {
+              return story.system.applied().isEmpty() ? 1 : 0;
+            }
+          };
+      story.system.unreliable(afterFirstSnapshot, 1, EnumSet.of(Mishap.CRASHES));
+      story.round();
+      story.system.reliable();
+      story.round();
+
+      assertThat(story.system.applied()).anyMatch(plan -> plan.change() instanceof Change.Delete);
+      checkRecord(story);
+      checkNothingIsOpen(story);
+      checkSnapshots(story);
+    }
+  }
+
   /// Every change that the system made has a line before it, and after it at the end.
   private static void checkRecord(Story story) throws IOException {
     var records = story.place.records();
@@ -231,15 +256,15 @@ class UnreliableHostTest {
   }
 
   /// The names of the snapshots that were made. One is made again only after it was taken back,
-  /// because its group was not complete: that goes into the trash for no time at all, unlike what a
-  /// policy no longer keeps.
+  /// because its group was not complete: it is then deleted at once, whereas retention uses the
+  /// trash.
   private static Set<String> madeAndNotTakenBack(List<Plan> applied) {
     var made = new HashSet<String>();
     for (var plan : applied) {
       switch (plan.change()) {
         case Change.CreateSnapshot snapshot ->
             assertThat(made.add(snapshot.name())).as(snapshot.name()).isTrue();
-        case Change.Trash trash when trash.timeToLive().isZero() -> {
+        case Change.Delete(_, var fromTrash) when !fromTrash -> {
           var title = plan.steps().getFirst().title();
           assertThat(made.removeIf(title::contains)).as(title).isTrue();
         }
