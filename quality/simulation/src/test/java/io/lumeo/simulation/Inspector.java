@@ -130,13 +130,14 @@ final class Inspector {
     return state.nodes().stream().map(this::flaw).filter(Objects::nonNull).findFirst().orElse(null);
   }
 
-  /// Whether repair waits because no performance tier has room for a pinned extent.
+  /// Whether repair or a decommission waits for space in a performance tier.
   boolean lacksFastDisk() {
     var state = cluster.state();
-    return state.extentsToRepair(100).stream()
-        .anyMatch(extent ->
-            state.placeReplica(extent.pid(), Set.of()) instanceof Target.None(var why)
-                && why.contains("performance tier"));
+    return state.blockedReservations(100).stream().anyMatch(why -> why.contains("performance tier"))
+        || state.extentsToRepair(100).stream()
+            .anyMatch(extent ->
+                state.placeReplica(extent.pid(), Set.of()) instanceof Target.None(var why)
+                    && why.contains("performance tier"));
   }
 
   /// Masters that have applied the same commands must have the same state, to the byte.

@@ -12,6 +12,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.problem.Problem;
 import io.lumeo.simulation.SimulatedCluster.Shape;
 import io.lumeo.testing.SeededTest;
@@ -219,6 +220,25 @@ class NodesComeAndGoTest {
     assertThat(it.status().datanodes()).hasSize(3);
     assertThat(it.status().healing().degraded()).isZero();
     it.assertFilled(it.volume, 2);
+  }
+
+  @SeededTest(seeds = 1)
+  void aDecommissionReportsAReservationThatFitsNoPerformanceTier(Random random) throws IOException {
+    long tierBytes = 4L * Shape.SMALL.geometry().extentBytes();
+    var it = new Scenario(random, Shape.SMALL.withNodes(1, 2, 1).withTier(tierBytes), 1, thin(1));
+    it.cluster.create("unwritten", 4, new VolumeChange.Options(1, 1, false, null, true));
+    it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
+    it.cluster.run(seconds(20));
+
+    assertThat(it.status("datanode-1").remainingExtents()).isEqualTo(1);
+    assertThat(it.status().healing().waiting())
+        .singleElement()
+        .matches(wait -> wait.extents() == 1 && wait.reason().contains("add a fast disk"));
+
+    it.cluster.tier("datanode-2").orElseThrow().setCapacity(2 * tierBytes);
+    it.cluster.runUntil(
+        "it is empty", () -> it.cluster.state().extentsOn("datanode-1", 0, 1).isEmpty());
+    assertThat(it.status().healing().waiting()).isEmpty();
   }
 
   @SeededTest(seeds = 3, nightly = 100)

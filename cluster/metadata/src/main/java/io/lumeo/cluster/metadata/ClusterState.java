@@ -21,6 +21,7 @@ import io.lumeo.cluster.metadata.tables.VolumeRow;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.Slot;
 import io.lumeo.cluster.protocol.VolumeChange;
@@ -285,6 +286,21 @@ public final class ClusterState {
     return row == null
         ? new Target.None("the extent has been deleted")
         : new Placement(tables).further(row, avoid);
+  }
+
+  /// One reason for each reserved, unwritten extent that the scan cannot move off a decommissioning
+  /// datanode. Examines the first `limit` extents of each such datanode.
+  public List<String> blockedReservations(int limit) {
+    var placement = new Placement(tables);
+    var reasons = new ArrayList<String>();
+    for (var node : tables.nodes.values()) {
+      if (node.mode == NodeMode.DECOMMISSIONING) {
+        for (var extent : tables.rows(node.located, 0, limit)) {
+          placement.reservationObstacle(extent, node).ifPresent(reasons::add);
+        }
+      }
+    }
+    return reasons;
   }
 
   /// The replica to drop from an extent that has enough others as wanted. During a rebalance there

@@ -57,9 +57,9 @@ public final class RepairScheduler {
     term.every(term.timings().heartbeat(), this::plan);
   }
 
-  /// A reason for each extent that was last seen waiting.
+  /// A reason for each extent that was last seen waiting, or whose reservation cannot be moved.
   public Stream<String> waits() {
-    return waits.stream();
+    return Stream.concat(waits.stream(), state.blockedReservations(PAGE).stream());
   }
 
   /// Of those, the ones that will not pass by themselves.

@@ -13,6 +13,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 /// if the volume has no replica there, then a new zone, a new host, the parent's datanode, one that
 /// does not throttle, the least full, the first by id.
 public final class Placement {
+  private static final String NO_SPACE =
+      "no further datanode has room; add a disk or a datanode, or delete volumes";
+
   /// What a replica needs of a datanode.
   private record Need(long bytes, boolean pinned, boolean mayUseReserve) {}
 
@@ -74,6 +78,19 @@ public final class Placement {
     return complete(extent, need(extent.admitted(), false), NodeRow::keepsReplicas);
   }
 
+  /// Why [#forStranded] leaves a reservation on `node`. Empty if it moves, or if the extent is not
+  /// a reservation.
+  public Optional<String> reservationObstacle(ExtentRow extent, NodeRow node) {
+    if (extent.generation > 0
+        || extent.wanted() == Provisioning.THIN
+        || !forStranded(extent).contains(node)) {
+      return Optional.empty();
+    }
+    // A copy may use a datanode's reserve, so it can have a target where a reservation has none.
+    return Optional.of(
+        further(extent, Set.of()) instanceof Target.None(var reason) ? reason : NO_SPACE);
+  }
+
   /// Where [#forStranded] would put the reservation that `from` gives up. Null if nowhere, or if
   /// `from` is the better place, and might get it back.
   @Nullable NodeRow insteadOf(NodeRow from, ExtentRow extent) {
@@ -116,7 +133,7 @@ public final class Placement {
     return new Target.None(
         extent.admitted() == Provisioning.PINNED
             ? "no further datanode has room in a performance tier; add a fast disk"
-            : "no further datanode has room; add a disk or a datanode, or delete volumes");
+            : NO_SPACE);
   }
 
   boolean hasRoomForCopy(NodeRow node, ExtentRow extent) {

@@ -75,6 +75,25 @@ class PlacementTest {
   }
 
   @Test
+  void aReservationThatBlocksADecommissionHasAReason() {
+    var cluster = ModelCluster.of(TINY, 3, 100);
+    cluster.change(create("v", EXTENT, options(3, true)));
+    cluster.apply(new Command.SetMode("d1", NodeMode.DECOMMISSIONING));
+    assertEquals(
+        List.of("no further datanode is up and in service; bring one back, or add a datanode"),
+        cluster.state.blockedReservations(10));
+
+    // The extent would fit only by using the reserve.
+    cluster.addNode("d4", "h4", "z", 1);
+    assertEquals(
+        List.of("no further datanode has room; add a disk or a datanode, or delete volumes"),
+        cluster.state.blockedReservations(10));
+
+    cluster.addNode("d5", "h5", "z", 100);
+    assertEquals(List.of(), cluster.state.blockedReservations(10));
+  }
+
+  @Test
   void repairTakesTheMostEndangeredFirstAndSaysWhyItWaits() {
     var cluster = ModelCluster.of(TINY, 3, 100);
     var state = cluster.state;
