@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.files.Flaw;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -30,34 +31,35 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A file that is coded 4+2 on real datanodes that are then destroyed.
-@Nightly
 class CodedFilesTest {
-  private static final int SIZE_BYTES = (4 << 20) - 5;
+  /// With its recovery notes the file fills exactly four rows of the stripe. A fifth row would add
+  /// two parity blocks for a few bytes.
+  private static final int SIZE_BYTES = (4 << 20) - (64 << 10) - 5;
+
   private static final Duration PATIENCE = Duration.ofMinutes(10);
 
   @Test
+  void aCodedFileTakesOneAndAHalfTimesItsSize(@TempDir Path folder) throws IOException {
+    try (var cluster = InProcessCluster.start(folder, 1, 6, 0);
+        var admin = AdminClient.open(cluster.credentials())) {
+      var _ = uploadAndAwaitCoding(admin, randomBytes());
+
+      // Each datanode reports its usage with its next heartbeat.
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(() -> assertThat(usedBytes(admin)).isEqualTo(6 << 20));
+    }
+  }
+
+  @Nightly
+  @Test
   void aFileOutlivesFourOfItsSixDatanodesTwoAtATime(@TempDir Path folder) throws IOException {
-    var bytes = new byte[SIZE_BYTES];
-    new Random(1).nextBytes(bytes);
+    var bytes = randomBytes();
     try (var cluster = InProcessCluster.start(folder, 1, 8, 0);
         var admin = AdminClient.open(cluster.credentials());
         var files = ClusterFiles.open(admin)) {
-      var coded = new Redundancy(3, new Redundancy.Coding(4, 2, Duration.ZERO, 0));
-      files.setRule(new FolderRule("archive/", Duration.ZERO, Duration.ZERO, coded));
-      FileVersion file;
-      try (var writer = ClusterFiles.open(admin)) {
-        file = writer.put("archive/a", new ByteArrayInputStream(bytes));
-      }
+      var file = uploadAndAwaitCoding(admin, bytes);
       var health = new FileRequest.GetHealth(file.id());
-      await()
-          .atMost(PATIENCE)
-          .pollInterval(Duration.ofSeconds(1))
-          .until(() -> {
-            ask(admin, new FileRequest.SealForCoding());
-            return ask(admin, health).codedBytes() == SIZE_BYTES
-                && ask(admin, new AdminRequest.Status(false)).space().usedBytes()
-                    < SIZE_BYTES * 1.6;
-          });
 
       destroy(cluster, stripe(admin, file), List.of(0, 5));
       assertThat(Arrays.mismatch(files.read(file, 0, SIZE_BYTES).readAllBytes(), bytes))
@@ -71,12 +73,49 @@ class CodedFilesTest {
                           .count()
                       == 2
                   && ask(admin, health).state() == FileHealth.State.HEALTHY);
-      assertThat(files.verify(file, _ -> {})).isEmpty();
+      // Verification does not retry a read that times out, as one may on a busy machine.
+      var flaws =
+          await()
+              .atMost(PATIENCE)
+              .until(
+                  () -> files.verify(file, _ -> {}),
+                  found -> found.isEmpty() || found.stream().anyMatch(Flaw::damaged));
+      assertThat(flaws).isEmpty();
 
       destroy(cluster, stripe(admin, file), List.of(1, 2));
       assertThat(Arrays.mismatch(files.read(file, 0, SIZE_BYTES).readAllBytes(), bytes))
           .isEqualTo(-1);
     }
+  }
+
+  private static byte[] randomBytes() {
+    var bytes = new byte[SIZE_BYTES];
+    new Random(1).nextBytes(bytes);
+    return bytes;
+  }
+
+  /// Returns when the file is erasure-coded and all its replicas are deleted.
+  private static FileVersion uploadAndAwaitCoding(AdminClient admin, byte[] bytes)
+      throws IOException {
+    var coded = new Redundancy(3, new Redundancy.Coding(4, 2, Duration.ZERO, 0));
+    FileVersion file;
+    try (var writer = ClusterFiles.open(admin)) {
+      writer.setRule(new FolderRule("archive/", Duration.ZERO, Duration.ZERO, coded));
+      file = writer.put("archive/a", new ByteArrayInputStream(bytes));
+    }
+    await()
+        .atMost(PATIENCE)
+        .pollInterval(Duration.ofSeconds(1))
+        .until(() -> {
+          ask(admin, new FileRequest.SealForCoding());
+          return ask(admin, new FileRequest.GetHealth(file.id())).codedBytes() == SIZE_BYTES
+              && usedBytes(admin) < SIZE_BYTES * 2;
+        });
+    return file;
+  }
+
+  private static long usedBytes(AdminClient admin) {
+    return ask(admin, new AdminRequest.Status(false)).space().usedBytes();
   }
 
   /// The one master steps down when its process stalls.
