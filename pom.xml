@@ -646,6 +646,7 @@
             <useModulePath>false</useModulePath>
             <argLine>@{argLine} ${tests.jvm}</argLine>
             <skipTests>${skipUnitTests}</skipTests>
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
           </configuration>
         </plugin>
         <plugin>

@@ -263,7 +263,7 @@ class OperationsCommandsTest {
     lumeo.ok("volume rename vg/mail post");
     assertThat(verbs()).containsExactly("begin.volume.rename done", "volume.rename done");
     assertThat(Files.readString(folder.resolve("audit.jsonl")))
-        .contains("here: by hand, by anna: ")
+        .contains("\"system\":\"here\"", "by hand, by anna: ")
         .contains("\"uid:")
         .contains("\"lvrename\"");
     assertThat(backups()).hasSize(1).allMatch(backup -> backup.contains(".rename."));

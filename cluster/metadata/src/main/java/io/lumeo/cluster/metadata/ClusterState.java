@@ -156,11 +156,6 @@ public final class ClusterState {
     return List.copyOf(tables.leases.values());
   }
 
-  /// Whether a [Command.ChangeVolumes] with this id was applied lately.
-  public boolean wasApplied(String changeId) {
-    return tables.recentChanges.containsKey(changeId);
-  }
-
   /// The uuids of the volumes whose content a change needs, so that they must be drained first.
   public SortedSet<String> volumesToDrain(VolumeChange change) {
     return VolumeChanges.sources(tables, change);
