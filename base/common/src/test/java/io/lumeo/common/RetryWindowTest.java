@@ -1,0 +1,22 @@
+package io.lumeo.common;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class RetryWindowTest {
+  @Test
+  void endsAtItsDeadline() {
+    assertThat(new RetryWindow(Duration.ZERO, Duration.ZERO).goesOn()).isFalse();
+  }
+
+  @Test
+  void endsOnAnInterruptAndKeepsTheFlag() {
+    var window = new RetryWindow(Duration.ofDays(1), Duration.ZERO);
+    assertThat(window.goesOn()).isTrue();
+    Thread.currentThread().interrupt();
+    assertThat(window.goesOn()).isFalse();
+    assertThat(Thread.interrupted()).isTrue();
+  }
+}
