@@ -32,9 +32,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A file that is coded 4+2 on real datanodes that are then destroyed.
 class CodedFilesTest {
-  /// With its recovery notes the file fills exactly four rows of the stripe. A fifth row would add
+  /// With its recovery notes the file fills exactly two rows of the stripe. A third row would add
   /// two parity blocks for a few bytes.
-  private static final int SIZE_BYTES = (4 << 20) - (64 << 10) - 5;
+  private static final int SIZE_BYTES = (2 << 20) - (64 << 10) - 5;
 
   private static final Duration PATIENCE = Duration.ofMinutes(10);
 
@@ -47,7 +47,7 @@ class CodedFilesTest {
       // Each datanode reports its usage with its next heartbeat.
       await()
           .atMost(Duration.ofMinutes(1))
-          .untilAsserted(() -> assertThat(usedBytes(admin)).isEqualTo(6 << 20));
+          .untilAsserted(() -> assertThat(usedBytes(admin)).isEqualTo(3 << 20));
     }
   }
 
