@@ -2,7 +2,7 @@ package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.ChangeOptions;
 import io.lumeo.service.pool.VolumeGroupService;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.naming.Address;
 import io.lumeo.storage.plan.Change.Maintenance;
@@ -66,6 +66,6 @@ final class MaintenanceVerbs {
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
     return session.onVolume(
-        options, name, (volumes, at) -> volumes.autoActivate(VolumeRef.any(at)));
+        options, name, (volumes, at) -> volumes.autoActivate(VolumeLookup.any(at)));
   }
 }

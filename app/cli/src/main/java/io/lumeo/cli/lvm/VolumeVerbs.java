@@ -1,7 +1,7 @@
 package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.ChangeOptions;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.naming.Address;
 import java.io.IOException;
@@ -31,7 +31,7 @@ final class VolumeVerbs {
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
     return session.onVolume(
-        options, name, (volumes, at) -> volumes.activate(VolumeRef.any(at), true));
+        options, name, (volumes, at) -> volumes.activate(VolumeLookup.any(at), true));
   }
 
   @Command(name = "deactivate", description = "Takes the device of an unused volume away.")
@@ -40,7 +40,7 @@ final class VolumeVerbs {
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
     return session.onVolume(
-        options, name, (volumes, at) -> volumes.activate(VolumeRef.any(at), false));
+        options, name, (volumes, at) -> volumes.activate(VolumeLookup.any(at), false));
   }
 
   @Command(
@@ -59,7 +59,7 @@ final class VolumeVerbs {
           @Nullable String keyFile)
       throws StorageFailure, IOException {
     return session.onVolume(
-        options, name, (volumes, at) -> volumes.unlock(VolumeRef.any(at), keyFile));
+        options, name, (volumes, at) -> volumes.unlock(VolumeLookup.any(at), keyFile));
   }
 
   @Command(name = "lock", description = "Ends that what is on an encrypted volume can be read.")
@@ -67,6 +67,6 @@ final class VolumeVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
-    return session.onVolume(options, name, (volumes, at) -> volumes.lock(VolumeRef.any(at)));
+    return session.onVolume(options, name, (volumes, at) -> volumes.lock(VolumeLookup.any(at)));
   }
 }

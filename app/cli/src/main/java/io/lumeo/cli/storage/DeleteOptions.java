@@ -4,7 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.DestroyOptions;
 import io.lumeo.service.volume.TrashService;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
@@ -27,7 +27,7 @@ final class DeleteOptions extends DestroyOptions {
 
   /// Deletes what the addresses name, as these options want it; nothing unless all are found.
   /// Returns the exit code.
-  int delete(CliSession session, List<VolumeRef> refs) throws StorageFailure, IOException {
+  int delete(CliSession session, List<VolumeLookup> refs) throws StorageFailure, IOException {
     if (now && keepFor != null) {
       throw new StorageException.InvalidArgument("say either --now or --keep-for");
     }

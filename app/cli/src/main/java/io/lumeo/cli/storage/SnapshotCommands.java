@@ -12,7 +12,7 @@ import io.lumeo.common.json.Records;
 import io.lumeo.service.snapshot.NewSnapshot;
 import io.lumeo.service.snapshot.Rollback;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.ChangedExtent;
@@ -135,7 +135,7 @@ final class SnapshotCommands {
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address)
       throws StorageFailure, IOException {
-    new VolumeListing(session, options).show(VolumeRef.snapshot(address));
+    new VolumeListing(session, options).show(VolumeLookup.snapshot(address));
   }
 
   @Command(
@@ -177,7 +177,7 @@ final class SnapshotCommands {
       @Parameters(paramLabel = "NEW", description = "Its new name.") String newName)
       throws StorageFailure, IOException {
     var volumes = new VolumeService(session.context(options));
-    return session.print(options, volumes.rename(VolumeRef.snapshot(address), newName));
+    return session.print(options, volumes.rename(VolumeLookup.snapshot(address), newName));
   }
 
   @Command(
@@ -250,6 +250,6 @@ final class SnapshotCommands {
               description = "The snapshot: [SYSTEM:][POOL/]VOLUME@NAME, or its name alone.")
           List<Address> addresses)
       throws StorageFailure, IOException {
-    return options.delete(session, addresses.stream().map(VolumeRef::snapshot).toList());
+    return options.delete(session, addresses.stream().map(VolumeLookup::snapshot).toList());
   }
 }

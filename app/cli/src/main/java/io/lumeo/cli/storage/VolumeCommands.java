@@ -12,7 +12,7 @@ import io.lumeo.service.inventory.InventoryService;
 import io.lumeo.service.volume.NewVolume;
 import io.lumeo.service.volume.Resize;
 import io.lumeo.service.volume.TagEdit;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.naming.Address;
@@ -147,7 +147,7 @@ final class VolumeCommands {
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
       throws StorageFailure, IOException {
-    new VolumeListing(session, options).show(VolumeRef.bySyntax(address));
+    new VolumeListing(session, options).show(VolumeLookup.bySyntax(address));
   }
 
   @Command(
@@ -160,7 +160,8 @@ final class VolumeCommands {
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
       throws StorageFailure, IOException {
-    var explanation = new VolumeService(session.context(options)).explain(VolumeRef.any(address));
+    var explanation =
+        new VolumeService(session.context(options)).explain(VolumeLookup.any(address));
     var printer = session.printer(options);
     printer.document(explanation, () -> new ExplanationText(explanation, printer).print());
   }
@@ -198,7 +199,7 @@ final class VolumeCommands {
     }
     var quotaBytes = quota == null ? null : quota.bytes();
     return session.print(
-        options, volumes(options).set(VolumeRef.any(address), tags.edit(), quotaBytes));
+        options, volumes(options).set(VolumeLookup.any(address), tags.edit(), quotaBytes));
   }
 
   /// The options that change tags.
@@ -238,7 +239,7 @@ final class VolumeCommands {
       @Parameters(paramLabel = "NEW", description = "Its new name, in the same pool.")
           String newName)
       throws StorageFailure, IOException {
-    return session.print(options, volumes(options).rename(VolumeRef.bySyntax(address), newName));
+    return session.print(options, volumes(options).rename(VolumeLookup.bySyntax(address), newName));
   }
 
   @Command(
@@ -272,7 +273,7 @@ final class VolumeCommands {
             noShrink ? Resize.Direction.GROW : Resize.Direction.EITHER,
             volumeOnly ? false : null,
             false);
-    return session.print(options, volumes(options).resize(VolumeRef.any(address), wanted));
+    return session.print(options, volumes(options).resize(VolumeLookup.any(address), wanted));
   }
 
   @Command(
@@ -286,7 +287,7 @@ final class VolumeCommands {
       @Parameters(paramLabel = "VOLUME", arity = "1..*", description = StorageCommands.VOLUME)
           List<Address> addresses)
       throws StorageFailure, IOException {
-    return options.delete(session, addresses.stream().map(VolumeRef::bySyntax).toList());
+    return options.delete(session, addresses.stream().map(VolumeLookup::bySyntax).toList());
   }
 
   @Command(
@@ -297,7 +298,7 @@ final class VolumeCommands {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
       throws StorageFailure, IOException {
-    return session.print(options, volumes(options).trim(VolumeRef.any(address)));
+    return session.print(options, volumes(options).trim(VolumeLookup.any(address)));
   }
 
   private VolumeService volumes(ChangeOptions options) {

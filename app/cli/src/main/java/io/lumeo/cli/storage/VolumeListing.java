@@ -8,7 +8,7 @@ import io.lumeo.cli.SystemOptions;
 import io.lumeo.common.text.Words;
 import io.lumeo.service.inventory.VolumeLister;
 import io.lumeo.service.inventory.VolumeRow;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.Address;
@@ -80,7 +80,7 @@ final class VolumeListing {
   }
 
   /// Prints all of one volume, counted now.
-  void show(VolumeRef ref) throws StorageFailure, IOException {
+  void show(VolumeLookup ref) throws StorageFailure, IOException {
     session
         .printer(options)
         .show(new VolumeLister(session.context(options)).show(ref, this::shown));

@@ -12,7 +12,7 @@ import io.lumeo.service.client.DriverBodies.UsageView;
 import io.lumeo.service.server.Member;
 import io.lumeo.service.server.ServedSystems;
 import io.lumeo.service.snapshot.SnapshotService;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.service.volume.VolumeService;
 import io.lumeo.storage.SpaceExplanation;
 import io.lumeo.storage.StorageFailure;
@@ -216,10 +216,10 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
   }
 
   /// The volume or snapshot that the path names.
-  static VolumeRef ref(Call call) {
+  static VolumeLookup ref(Call call) {
     return call.path().containsKey("snapshot")
-        ? VolumeRef.snapshot(address(call, call.segment("snapshot")))
-        : VolumeRef.volume(address(call, call.segment("volume")));
+        ? VolumeLookup.snapshot(address(call, call.segment("snapshot")))
+        : VolumeLookup.volume(address(call, call.segment("volume")));
   }
 
   /// A name on the system of the path.

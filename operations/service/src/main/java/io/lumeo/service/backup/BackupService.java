@@ -12,7 +12,7 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotReport;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.naming.Address;
 import java.io.IOException;
@@ -40,7 +40,7 @@ public record BackupService(LocalContext context) {
     if (BucketUrl.isMeant(source.system())) {
       return new CopyReport(new CopyFromBucket(context).copy(source, target, name), null, null);
     }
-    var found = ResolvedSnapshot.find(context, VolumeRef.any(source));
+    var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
     if (BucketUrl.isMeant(target)) {
       return toBucket(found, target, name);
     }
@@ -56,7 +56,7 @@ public record BackupService(LocalContext context) {
           "backups in a bucket are checked against their checksums",
           RemedyAction.VERIFY_BACKUP.of(target).withInstruction("run: {command}"));
     }
-    var found = ResolvedSnapshot.find(context, VolumeRef.any(source));
+    var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
     var retry = RemedyAction.COMPARE_COPIES.of(found.name());
     return copies().compare(found, CopyDestination.parse(target, retry, context.locator()));
   }

@@ -9,7 +9,7 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.Workspace;
 import io.lumeo.service.snapshot.ResolvedSnapshot;
 import io.lumeo.service.snapshot.SnapshotReport;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.naming.Address;
@@ -37,7 +37,7 @@ public record CopyService(ServiceContext context, Set<String> running) {
   /// Copies a snapshot, or a new snapshot of a volume. A directory without a pool gets one.
   ///
   /// @param name of the copy; null for that of the snapshot
-  public CopyReport copy(VolumeRef source, CopyDestination destination, @Nullable String name)
+  public CopyReport copy(VolumeLookup source, CopyDestination destination, @Nullable String name)
       throws StorageFailure, IOException {
     return copy(ResolvedSnapshot.find(context, source), destination, name);
   }
@@ -78,7 +78,7 @@ public record CopyService(ServiceContext context, Set<String> running) {
   }
 
   /// Compares all copies of a volume with their source snapshots, and marks those that differ.
-  public SnapshotReport compare(VolumeRef source, CopyDestination destination)
+  public SnapshotReport compare(VolumeLookup source, CopyDestination destination)
       throws StorageFailure, IOException {
     return compare(ResolvedSnapshot.find(context, source), destination);
   }

@@ -8,7 +8,7 @@ import io.lumeo.service.Activity;
 import io.lumeo.service.inventory.InventoryService.Listing;
 import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.local.LocatedSystem;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
@@ -60,7 +60,7 @@ public final class VolumeLister {
   /// The properties of one volume as JSON values, with its space counted now.
   ///
   /// @param tags selects the tags to include
-  public Map<String, @Nullable Object> show(VolumeRef ref, UnaryOperator<List<String>> tags)
+  public Map<String, @Nullable Object> show(VolumeLookup ref, UnaryOperator<List<String>> tags)
       throws StorageFailure, IOException {
     return new InventoryService(context)
         .read(

@@ -8,7 +8,7 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.Workspace;
 import io.lumeo.service.change.Guards;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
@@ -30,7 +30,7 @@ public record ResolvedSnapshot(
     Volume snapshot,
     String name) {
   /// Reads the system. Refuses an incomplete copy, and warns of a diverged one.
-  public static ResolvedSnapshot find(ServiceContext context, VolumeRef ref)
+  public static ResolvedSnapshot find(ServiceContext context, VolumeLookup ref)
       throws StorageFailure, IOException {
     var system = context.open(ref.system());
     var names = system.naming().apply(system.host().system().inventory());

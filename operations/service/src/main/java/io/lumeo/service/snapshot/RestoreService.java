@@ -12,7 +12,7 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.Activity;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.Inspection;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 public record RestoreService(ServiceContext context) {
   public SnapshotReport toNewVolume(Address address, String name)
       throws StorageFailure, IOException {
-    var found = ResolvedSnapshot.find(context, VolumeRef.snapshot(address));
+    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration())) {
       return found.report(
           found
@@ -39,7 +39,7 @@ public record RestoreService(ServiceContext context) {
   /// Replaces the content of the origin, after confirmation and a safety snapshot.
   public SnapshotReport inPlace(Address address, boolean keepSnapshot)
       throws StorageFailure, IOException {
-    var found = ResolvedSnapshot.find(context, VolumeRef.snapshot(address));
+    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     context.confirm(
         "restoring %s in place replaces what its volume holds now%s"
             .formatted(found.name(), keepSnapshot ? "" : ", and uses the snapshot up"));
@@ -63,7 +63,7 @@ public record RestoreService(ServiceContext context) {
   /// @param to a directory on the host of the snapshot; null for `restored-SNAPSHOT`
   public SnapshotReport files(Address address, List<String> files, @Nullable String to)
       throws StorageFailure, IOException, InterruptedException {
-    var found = ResolvedSnapshot.find(context, VolumeRef.snapshot(address));
+    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration())) {
       return found.report(copyOut(found.operations(context, workspace), found, files, to));
     }
@@ -71,7 +71,7 @@ public record RestoreService(ServiceContext context) {
 
   /// Copies one regular file of a snapshot into an existing file on this machine. Requires root.
   public void download(Address address, String path, Path file) throws StorageFailure, IOException {
-    var found = ResolvedSnapshot.find(context, VolumeRef.snapshot(address));
+    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration());
         var progress = context.progress(Activity.STEPS)) {
       if (found.host().throughHelper()) {

@@ -7,7 +7,7 @@ import io.lumeo.service.ServiceContext;
 import io.lumeo.service.SizeChange;
 import io.lumeo.service.change.ChangeRunner;
 import io.lumeo.service.change.ChangeSet;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.ChangedExtent;
@@ -103,7 +103,7 @@ public record SnapshotService(ServiceContext context) {
 
   /// Protects a snapshot from deletion until the holder releases it.
   public SnapshotReport hold(Address address, String holder) throws StorageFailure, IOException {
-    return changeHold(ResolvedSnapshot.find(context, VolumeRef.snapshot(address)), holder, true);
+    return changeHold(ResolvedSnapshot.find(context, VolumeLookup.snapshot(address)), holder, true);
   }
 
   /// Releases a hold.
@@ -112,7 +112,7 @@ public record SnapshotService(ServiceContext context) {
   ///   the snapshot
   public SnapshotReport release(Address address, String holder, boolean isImplied)
       throws StorageFailure, IOException {
-    var found = ResolvedSnapshot.find(context, VolumeRef.snapshot(address));
+    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     if (isImplied) {
       requireHolder(found, holder);
     }
@@ -125,7 +125,7 @@ public record SnapshotService(ServiceContext context) {
   /// @param manifest a file in it with SHA-256 checksums
   public SnapshotReport verify(Address address, List<String> sentinels, Optional<Path> manifest)
       throws StorageFailure, IOException, InterruptedException {
-    var found = ResolvedSnapshot.find(context, VolumeRef.snapshot(address));
+    var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     if (context.dryRun()) {
       return found.report(found.would("look into it, and change nothing that stays"));
     }
@@ -147,7 +147,7 @@ public record SnapshotService(ServiceContext context) {
 
   private ChangeSet rollback(NameResolver names, Rollback wanted)
       throws StorageFailure, IOException {
-    var ref = VolumeRef.snapshot(wanted.snapshot());
+    var ref = VolumeLookup.snapshot(wanted.snapshot());
     var snapshot =
         wanted.volume() == null
             ? ref.resolve(names)

@@ -30,7 +30,7 @@ public record TrashService(ServiceContext context) {
   /// Moves volumes of one system to the trash. Nothing is changed unless all are found.
   ///
   /// @param keepFor null for seven days
-  public ChangeReport trash(List<VolumeRef> refs, @Nullable Duration keepFor)
+  public ChangeReport trash(List<VolumeLookup> refs, @Nullable Duration keepFor)
       throws StorageFailure, IOException {
     var time = Objects.requireNonNullElse(keepFor, Change.Trash.USUAL_TIME);
     return ChangeRunner.run(
@@ -51,7 +51,7 @@ public record TrashService(ServiceContext context) {
 
   /// Deletes volumes of one system permanently, after confirmation. Nothing is changed unless all
   /// are found.
-  public ChangeReport delete(List<VolumeRef> refs) throws StorageFailure, IOException {
+  public ChangeReport delete(List<VolumeLookup> refs) throws StorageFailure, IOException {
     boolean prompts = context.requester().prompts();
     return ChangeRunner.run(
         context,
@@ -91,7 +91,7 @@ public record TrashService(ServiceContext context) {
         : ChangeRunner.run(context, system, _ -> purging(inventory, trash, true).losing(loss));
   }
 
-  private static String systemOf(List<VolumeRef> refs) throws StorageException {
+  private static String systemOf(List<VolumeLookup> refs) throws StorageException {
     var first = refs.getFirst();
     for (var ref : refs) {
       if (!ref.system().equals(first.system())) {
@@ -103,7 +103,7 @@ public record TrashService(ServiceContext context) {
     return first.system();
   }
 
-  private Set<Volume> resolveAll(NameResolver names, List<VolumeRef> refs, boolean prompts)
+  private Set<Volume> resolveAll(NameResolver names, List<VolumeLookup> refs, boolean prompts)
       throws StorageFailure, IOException {
     var volumes = new LinkedHashSet<Volume>();
     for (var ref : refs) {
@@ -114,11 +114,11 @@ public record TrashService(ServiceContext context) {
     return volumes;
   }
 
-  private Volume resolve(NameResolver names, VolumeRef ref) throws StorageFailure, IOException {
+  private Volume resolve(NameResolver names, VolumeLookup ref) throws StorageFailure, IOException {
     try {
       return ref.resolve(names);
     } catch (StorageFailure.NotFound failure) {
-      if (ref.kind() != VolumeRef.Kind.BY_SYNTAX
+      if (ref.kind() != VolumeLookup.Kind.BY_SYNTAX
           || !names.isVolumeOrSnapshot(ref.address().path())) {
         throw failure;
       }

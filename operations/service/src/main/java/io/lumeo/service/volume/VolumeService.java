@@ -24,7 +24,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Creates and changes volumes. Methods that take a [VolumeRef] also apply to snapshots.
+/// Creates and changes volumes. Methods that take a [VolumeLookup] also apply to snapshots.
 public record VolumeService(ServiceContext context) {
   public ChangeReport create(NewVolume wanted) throws StorageFailure, IOException {
     return ChangeRunner.run(
@@ -51,7 +51,7 @@ public record VolumeService(ServiceContext context) {
 
   public ChangeReport createClone(NewClone wanted) throws StorageFailure, IOException {
     return change(
-        VolumeRef.any(wanted.origin()),
+        VolumeLookup.any(wanted.origin()),
         (names, source) -> {
           if (source.tags().contains(OwnTags.DIVERGED)) {
             context.warn(
@@ -71,7 +71,7 @@ public record VolumeService(ServiceContext context) {
         });
   }
 
-  public ChangeReport rename(VolumeRef ref, String newName) throws StorageFailure, IOException {
+  public ChangeReport rename(VolumeLookup ref, String newName) throws StorageFailure, IOException {
     return change(
         ref,
         (names, volume) -> {
@@ -84,46 +84,47 @@ public record VolumeService(ServiceContext context) {
   /// Changes the tags, the quota, or both. At least one must be given.
   ///
   /// @param quotaBytes 0 for no limit
-  public ChangeReport set(VolumeRef ref, @Nullable TagEdit tags, @Nullable Long quotaBytes)
+  public ChangeReport set(VolumeLookup ref, @Nullable TagEdit tags, @Nullable Long quotaBytes)
       throws StorageFailure, IOException {
     return change(ref, (_, volume) -> setting(volume, tags, quotaBytes));
   }
 
   /// Resizes a volume, or the store of a classic snapshot that is referred to as a snapshot.
   /// Shrinking needs confirmation.
-  public ChangeReport resize(VolumeRef ref, Resize wanted) throws StorageFailure, IOException {
+  public ChangeReport resize(VolumeLookup ref, Resize wanted) throws StorageFailure, IOException {
     return change(ref, (_, volume) -> resizing(ref, IncompleteCopies.check(volume), wanted));
   }
 
   /// Returns unused blocks to the pool.
-  public ChangeReport trim(VolumeRef ref) throws StorageFailure, IOException {
+  public ChangeReport trim(VolumeLookup ref) throws StorageFailure, IOException {
     return change(ref, (_, volume) -> ChangeSet.of(new Change.Trim(volume.uuid())));
   }
 
   /// Creates or removes the block device of a volume.
-  public ChangeReport activate(VolumeRef ref, boolean active) throws StorageFailure, IOException {
+  public ChangeReport activate(VolumeLookup ref, boolean active)
+      throws StorageFailure, IOException {
     return changeComplete(ref, uuid -> new Change.Activate(uuid, active));
   }
 
   /// Lets a volume be activated with its volume group.
-  public ChangeReport autoActivate(VolumeRef ref) throws StorageFailure, IOException {
+  public ChangeReport autoActivate(VolumeLookup ref) throws StorageFailure, IOException {
     return changeComplete(ref, uuid -> new Change.Maintain(uuid, Maintenance.AUTOACTIVATE));
   }
 
   /// Opens an encrypted volume.
   ///
   /// @param keyFile on the host; null for the one used last
-  public ChangeReport unlock(VolumeRef ref, @Nullable String keyFile)
+  public ChangeReport unlock(VolumeLookup ref, @Nullable String keyFile)
       throws StorageFailure, IOException {
     return changeComplete(ref, uuid -> new Change.Unlock(uuid, keyFile));
   }
 
-  public ChangeReport lock(VolumeRef ref) throws StorageFailure, IOException {
+  public ChangeReport lock(VolumeLookup ref) throws StorageFailure, IOException {
     return changeComplete(ref, Change.Lock::new);
   }
 
   /// Explains the space that a volume uses.
-  public SpaceExplanation explain(VolumeRef ref) throws StorageFailure, IOException {
+  public SpaceExplanation explain(VolumeLookup ref) throws StorageFailure, IOException {
     return context.read(ref.system(), (system, names) -> system.explain(ref.resolve(names).uuid()));
   }
 
@@ -131,12 +132,13 @@ public record VolumeService(ServiceContext context) {
     ChangeSet build(NameResolver names, Volume volume) throws StorageFailure, IOException;
   }
 
-  private ChangeReport change(VolumeRef ref, Builder builder) throws StorageFailure, IOException {
+  private ChangeReport change(VolumeLookup ref, Builder builder)
+      throws StorageFailure, IOException {
     return ChangeRunner.run(
         context, ref.system(), names -> builder.build(names, ref.resolve(names)));
   }
 
-  private ChangeReport changeComplete(VolumeRef ref, Function<String, Change> ofUuid)
+  private ChangeReport changeComplete(VolumeLookup ref, Function<String, Change> ofUuid)
       throws StorageFailure, IOException {
     return change(
         ref, (_, volume) -> ChangeSet.of(ofUuid.apply(IncompleteCopies.check(volume).uuid())));
@@ -163,7 +165,7 @@ public record VolumeService(ServiceContext context) {
             "volume '%s' has %s and %s".formatted(volume.name(), OwnTags.inWords(after), quota));
   }
 
-  private static ChangeSet resizing(VolumeRef ref, Volume volume, Resize wanted)
+  private static ChangeSet resizing(VolumeLookup ref, Volume volume, Resize wanted)
       throws StorageException {
     var uuid = volume.uuid();
     if (wanted.size() == null) {
@@ -177,7 +179,7 @@ public record VolumeService(ServiceContext context) {
         || (wanted.direction() == Resize.Direction.EITHER && bytes < volume.sizeBytes())) {
       return ChangeSet.of(new Change.ShrinkVolume(uuid, bytes)).saying(summary);
     }
-    if (ref.kind() == VolumeRef.Kind.SNAPSHOT && volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {
+    if (ref.kind() == VolumeLookup.Kind.SNAPSHOT && volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {
       return ChangeSet.of(new Change.ExtendSnapshotStore(uuid, bytes));
     }
     var grow = wanted.growFileSystem();

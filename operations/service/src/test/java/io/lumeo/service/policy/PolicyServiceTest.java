@@ -7,7 +7,7 @@ import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceFixture;
 import io.lumeo.service.config.ConfigurationService;
 import io.lumeo.service.volume.TrashService;
-import io.lumeo.service.volume.VolumeRef;
+import io.lumeo.service.volume.VolumeLookup;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -50,7 +50,7 @@ class PolicyServiceTest extends ServiceFixture {
   @Test
   void deletingItsLastVolumeIsReported() throws Exception {
     var id = add().policy();
-    var report = new TrashService(context).trash(List.of(VolumeRef.volume(at("db"))), null);
+    var report = new TrashService(context).trash(List.of(VolumeLookup.volume(at("db"))), null);
     assertThat(report.idlePolicies()).containsExactly(id);
   }
 }

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class TrashServiceTest extends ServiceFixture {
-  private static final VolumeRef DB = VolumeRef.volume(at("db"));
+  private static final VolumeLookup DB = VolumeLookup.volume(at("db"));
 
   @Test
   void theTrashNeedsNoConfirmationAndCanBeUndone() throws Exception {
@@ -36,7 +36,7 @@ class TrashServiceTest extends ServiceFixture {
 
   @Test
   void nothingIsDeletedUnlessAllAreFound() throws Exception {
-    var refs = List.of(DB, VolumeRef.volume(at("missing")));
+    var refs = List.of(DB, VolumeLookup.volume(at("missing")));
     assertThatThrownBy(() -> new TrashService(context).delete(refs))
         .isInstanceOf(StorageFailure.NotFound.class);
     assertThat(names("a").isVolumeOrSnapshot("db")).isTrue();
@@ -46,7 +46,7 @@ class TrashServiceTest extends ServiceFixture {
   void emptyingTheTrashIsConfirmedOnce() throws Exception {
     create("logs");
     var trash = new TrashService(context);
-    trash.trash(List.of(DB, VolumeRef.volume(at("logs"))), null);
+    trash.trash(List.of(DB, VolumeLookup.volume(at("logs"))), null);
     assertThat(trash.purgeAll("a").outcomes()).hasSize(2);
     assertThat(confirmations).hasSize(1);
     assertThat(trash.purgeAll("a").results()).isEmpty();

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class VolumeServiceTest extends ServiceFixture {
-  private static final VolumeRef DB = VolumeRef.volume(at("db"));
+  private static final VolumeLookup DB = VolumeLookup.volume(at("db"));
 
   @Test
   void aDryRunReturnsThePlanAndChangesNothing() throws Exception {
@@ -41,7 +41,7 @@ class VolumeServiceTest extends ServiceFixture {
   void replacingTagsKeepsAHold() throws Exception {
     snapshot("monday");
     new SnapshotService(context).hold(at("db@monday"), "anna");
-    var ref = VolumeRef.snapshot(at("db@monday"));
+    var ref = VolumeLookup.snapshot(at("db@monday"));
     for (var tag : List.of("old", "new")) {
       new VolumeService(context).set(ref, new TagEdit(List.of(tag), List.of(), List.of()), null);
     }

@@ -7,7 +7,7 @@ import io.lumeo.storage.naming.NameResolver;
 import io.lumeo.storage.naming.SnapshotSelector;
 
 /// The address of a volume or snapshot, and which of the two it may name.
-public record VolumeRef(Address address, Kind kind) {
+public record VolumeLookup(Address address, Kind kind) {
   /// What an address may name.
   public enum Kind {
     VOLUME,
@@ -17,20 +17,20 @@ public record VolumeRef(Address address, Kind kind) {
     BY_SYNTAX
   }
 
-  public static VolumeRef volume(Address address) {
-    return new VolumeRef(address, Kind.VOLUME);
+  public static VolumeLookup volume(Address address) {
+    return new VolumeLookup(address, Kind.VOLUME);
   }
 
-  public static VolumeRef snapshot(Address address) {
-    return new VolumeRef(address, Kind.SNAPSHOT);
+  public static VolumeLookup snapshot(Address address) {
+    return new VolumeLookup(address, Kind.SNAPSHOT);
   }
 
-  public static VolumeRef any(Address address) {
-    return new VolumeRef(address, Kind.ANY);
+  public static VolumeLookup any(Address address) {
+    return new VolumeLookup(address, Kind.ANY);
   }
 
-  public static VolumeRef bySyntax(Address address) {
-    return new VolumeRef(address, Kind.BY_SYNTAX);
+  public static VolumeLookup bySyntax(Address address) {
+    return new VolumeLookup(address, Kind.BY_SYNTAX);
   }
 
   public String system() {
