@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Random;
+import org.junit.jupiter.api.Test;
 
 /// What operators do to a running cluster: maintenance, new nodes, rebalance, decommission,
 /// removal.
@@ -170,6 +171,12 @@ class NodesComeAndGoTest {
     assertThat(it.status().healing().copies()).isEmpty();
     assertThat(it.status("datanode-4").extents()).isZero();
     assertThat(it.store("datanode-4").usedBytes()).isZero();
+  }
+
+  /// With this seed the rebalance starts before the datanodes have reported the writes.
+  @Test
+  void aRebalanceDoesNotEndOnStaleUsageReports() throws IOException {
+    aRebalanceShowsItsProgressAndCanBeStopped(new Random(705276207832L));
   }
 
   @SeededTest(seeds = 3, nightly = 100)

@@ -96,10 +96,25 @@ public final class Rebalancer {
     if (state.rebalancing()) {
       state
           .nextMove()
-          .ifPresentOrElse(move -> begin(move, "rebalance", state::rebalancing), this::finish);
+          .ifPresentOrElse(
+              move -> begin(move, "rebalance", state::rebalancing), this::finishIfBalanced);
     } else {
       crowding.nextMove().ifPresent(move -> begin(move, "spread", () -> true));
     }
+  }
+
+  /// The last usage reports may predate recent writes, so only new ones can end the rebalance.
+  private void finishIfBalanced() {
+    moving = true;
+    term.background(
+        inventories
+            .refresh()
+            .whenComplete((_, _) -> moving = false)
+            .thenRun(() -> {
+              if (setting.isDone() && state.rebalancing() && state.nextMove().isEmpty()) {
+                finish();
+              }
+            }));
   }
 
   private void finish() {
