@@ -2,6 +2,8 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.PostgresServer;
+import java.io.IOException;
+import java.nio.file.Files;
 
 /// The same, remembered in PostgreSQL.
 @Nightly
@@ -11,5 +13,12 @@ class OperationsCommandsInPostgresIT extends OperationsCommandsTest {
   @Override
   String database() {
     return "database: %s\ndatabasePassword: env:STATE".formatted(address);
+  }
+
+  @Override
+  void breakDatabase() throws IOException {
+    var file = folder.resolve("lumeo.yaml");
+    var closedPort = address.replaceFirst(":\\d+/", ":1/");
+    Files.writeString(file, Files.readString(file).replace(address, closedPort));
   }
 }

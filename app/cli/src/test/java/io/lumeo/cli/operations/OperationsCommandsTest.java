@@ -324,10 +324,14 @@ class OperationsCommandsTest {
     assertThat(backups()).hasSize(1).allMatch(backup -> backup.contains(".extend-volume."));
   }
 
-  @Test
-  void plansAreListedWithoutTheStateDatabase() throws IOException {
+  void breakDatabase() throws IOException {
     var state = Files.createDirectories(folder.resolve("state"));
     Files.writeString(state.resolve("state.db"), "not a database, and longer than its header");
+  }
+
+  @Test
+  void plansAreListedWithoutTheStateDatabase() throws IOException {
+    breakDatabase();
 
     assertThat(lumeo.run("audit", "list").exitCode()).isNotZero();
     assertThat((List<?>) lumeo.json("plan list")).isEmpty();
