@@ -25,6 +25,10 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>consensus</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>benchmarks</artifactId>
       <version>${project.version}</version>
     </dependency>
