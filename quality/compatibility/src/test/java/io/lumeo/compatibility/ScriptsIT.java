@@ -410,6 +410,15 @@ class ScriptsIT {
   }
 
   @Test
+  void aKilledCheckDoesNotSayThatItPassed() throws IOException {
+    var script = devInARepository();
+    program(programs.resolve("shellcheck"), "kill $PPID");
+
+    assertThat(run(script, javaHome(), "check").expectExit(1).stdout())
+        .endsWith("check: FAILED at: shell scripts\n");
+  }
+
+  @Test
   void aNightlyCheckExcludesNothing() throws IOException {
     assertThat(run(devInARepository(), javaHome(), "check", "--nightly").expectSuccess().stdout())
         .contains(" -Dnightly=true -DexcludedGroups=\n");
