@@ -65,7 +65,7 @@ public final class CliCommandFormatter implements CommandFormatter {
       case TRASH_VOLUME -> "volume delete {name} --keep-for {time}";
       case DELETE_VOLUME -> "volume delete {name} --now";
       case CREATE_SNAPSHOT -> "snapshot create";
-      case RELEASE_SNAPSHOT -> "snapshot release";
+      case RELEASE_SNAPSHOT -> "snapshot release {name} --by {holder}";
       case RESTORE_FILES -> "snapshot restore";
       case TRASH_SNAPSHOT -> "snapshot delete {name} --keep-for {time}";
       case DELETE_SNAPSHOT -> "snapshot delete {name} --now";

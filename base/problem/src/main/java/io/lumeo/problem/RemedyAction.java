@@ -42,7 +42,7 @@ public enum RemedyAction {
   TRASH_VOLUME("name", "time"),
   DELETE_VOLUME("name"),
   CREATE_SNAPSHOT,
-  RELEASE_SNAPSHOT,
+  RELEASE_SNAPSHOT("name", "holder"),
   RESTORE_FILES,
   TRASH_SNAPSHOT("name", "time"),
   DELETE_SNAPSHOT("name"),

@@ -241,7 +241,7 @@ public class OpenPool implements Closeable {
   /// Deletes a volume that has no clients. Holds are checked here too, since an undo has no guards.
   public void delete(Volume volume, Progress progress) throws IOException {
     try {
-      OwnTags.checkNotHeld("'" + volume.name() + "'", volumes.get(volume.id()).tags());
+      OwnTags.checkNotHeld(volume.name(), volumes.get(volume.id()).tags());
     } catch (StorageFailure.Refused e) {
       throw new StorageException.Busy(String.valueOf(e.getMessage()));
     }

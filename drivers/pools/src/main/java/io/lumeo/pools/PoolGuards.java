@@ -9,6 +9,7 @@ import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.Refused;
+import io.lumeo.storage.naming.FlatNamespace;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.volume.Volume;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +98,7 @@ final class PoolGuards {
     if (!snapshot.isSnapshot() || !Lineage.of(state, volume).mayMeet(Lineage.of(state, snapshot))) {
       throw new Refused(
           "'%s' is no snapshot of '%s', which would become another thing by it; clone it instead"
-              .formatted(snapshot.name(), volume.name()));
+              .formatted(FlatNamespace.nameOf(snapshot.name(), snapshot.tags()), volume.name()));
     }
   }
 

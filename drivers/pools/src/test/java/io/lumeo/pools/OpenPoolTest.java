@@ -111,7 +111,7 @@ class OpenPoolTest {
     pool.relabel(volumes.get("v"), "v", Set.of("lumeo.hold=ann"));
     assertThatThrownBy(() -> pool.delete(volumes.get("v"), Progress.NONE))
         .isInstanceOf(StorageException.Busy.class)
-        .hasMessageContaining("'v' is held by ann");
+        .hasMessageContaining("v is held by ann");
     pool.relabel(volumes.get("v"), "v", Set.of());
     pool.delete(volumes.get("v"), Progress.NONE);
     assertThat(pool.list()).isEmpty();

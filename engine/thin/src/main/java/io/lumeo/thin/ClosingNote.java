@@ -29,6 +29,8 @@ public record ClosingNote(long mappingRoot, long detailsRoot, Map<Long, Integer>
     checksums = Map.copyOf(checksums);
   }
 
+  /// Creates the note for a commit.
+  ///
   /// @param freeBlocks the lowest [#FREE_BLOCKS] that the commit leaves free
   public static ClosingNote of(
       BlockDevice device, long mappingRoot, long detailsRoot, Collection<Long> freeBlocks)

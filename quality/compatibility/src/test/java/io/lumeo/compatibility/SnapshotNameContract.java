@@ -67,6 +67,11 @@ final class SnapshotNameContract {
     var names = names();
     assertThat(names.snapshot("monday").origin()).isEqualTo(a);
     assertThat(SnapshotTags.isModified(names.trashed("b@monday"))).isFalse();
+    var ofA = names.snapshot("a@monday").uuid();
+    apply(new Change.Trash(ofA, Duration.ofDays(1)));
+    assertThatThrownBy(() -> names().trashed("monday"))
+        .hasMessageContainingAll("a@monday", "b@monday");
+    apply(new Change.RestoreFromTrash(ofA));
     apply(new Change.RestoreFromTrash(ofB));
     assertThat(SnapshotTags.isModified(checkNamesakes(names(), "a", "b"))).isFalse();
   }

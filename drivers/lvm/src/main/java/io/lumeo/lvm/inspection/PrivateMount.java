@@ -52,6 +52,8 @@ public final class PrivateMount implements AutoCloseable {
     this.folder = folder;
   }
 
+  /// Creates a mount point on a host.
+  ///
   /// @param folder of its own; made here, and removed by [#close]
   public static PrivateMount open(HostCommands host, Path folder) throws StorageFailure {
     host.expectSuccess(Command.of("mkdir", "-p", "-m", "700", folder.toString()));

@@ -30,6 +30,8 @@ public record GroupBackup(
   /// A list that goes on in the lines below.
   private static final Pattern LIST = Pattern.compile("\\s*([a-z_0-9]+)\\s*=\\s*\\[\\s*");
 
+  /// A logical volume in the backup.
+  ///
   /// @param places where its extents were
   public record Volume(String name, long extents, Set<String> places) {}
 

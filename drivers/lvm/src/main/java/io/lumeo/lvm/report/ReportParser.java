@@ -44,6 +44,8 @@ public final class ReportParser {
     this.json = json;
   }
 
+  /// Parses the output of `lvm fullreport`.
+  ///
   /// @throws UnreadableReport if there is no report in it, or it breaks off
   public static LvmReport parse(String text) throws UnreadableReport {
     int start = start(text);

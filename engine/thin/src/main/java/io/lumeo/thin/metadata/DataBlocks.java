@@ -14,6 +14,8 @@ public final class DataBlocks {
     return sectors >= MIN_SECTORS && sectors <= MAX_SECTORS && sectors % MIN_SECTORS == 0;
   }
 
+  /// Converts a data block size to sectors.
+  ///
   /// @throws StorageException.InvalidArgument unless 64 KiB to 1 GiB in steps of 64 KiB
   public static int sectorsOf(long dataBlockBytes) throws StorageException {
     long sectors = dataBlockBytes / BlockDevice.SECTOR_BYTES;

@@ -440,6 +440,8 @@ public final class PoolMetadata {
     }
   }
 
+  /// Checks that a device is not in use.
+  ///
   /// @throws StorageException.Busy if somebody has the device open, or is deleting it
   public void requireClosed(ThinId id) throws IOException {
     var state = device(id);

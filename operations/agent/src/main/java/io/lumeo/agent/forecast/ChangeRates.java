@@ -40,6 +40,8 @@ public final class ChangeRates {
     this.database = database;
   }
 
+  /// Opens the store, and creates its tables if needed.
+  ///
   /// @throws StateException if a newer program wrote the state file
   public static ChangeRates open(Database database) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);

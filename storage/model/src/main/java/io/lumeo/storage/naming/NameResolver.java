@@ -137,7 +137,17 @@ public final class NameResolver {
       throw new StorageFailure.NotFound(
           "%s is not in the trash of %s".formatted(Words.printable(name), systemName()));
     }
-    return only(name, found, this::address, Volume::uuid);
+    boolean areDistinct =
+        found.stream().map(this::formerAddress).distinct().count() == found.size();
+    return only(name, found, areDistinct ? this::formerAddress : this::address, Volume::uuid);
+  }
+
+  /// `VOLUME@SNAPSHOT` as the trash lists it, if the snapshot's volume still exists.
+  private Address formerAddress(Volume trashed) {
+    var former = OwnTags.trashedNameIn(trashed.tags()).orElseThrow();
+    return ownerName(trashed)
+        .map(owner -> new Address(system, owner + "@" + former))
+        .orElseGet(() -> address(trashed));
   }
 
   public Pool pool(String name) throws StorageFailure {

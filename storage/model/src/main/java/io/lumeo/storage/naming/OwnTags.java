@@ -321,8 +321,8 @@ public final class OwnTags {
       throw new Refused(
           "%s is held by %s".formatted(name, Words.printable(holder.get())),
           RemedyAction.RELEASE_SNAPSHOT
-              .of()
-              .withInstruction("let it be released first ({command})"));
+              .of(name, holder.get())
+              .withInstruction("release it first: {command}"));
     }
   }
 
