@@ -5,7 +5,6 @@ import io.lumeo.accounts.GroupRoles;
 import io.lumeo.accounts.oidc.Provider;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.Answer;
-import io.lumeo.http.Authenticator;
 import io.lumeo.http.Certificates;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpServer;
@@ -34,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves resources and the console over HTTP.
 ///
-/// A request goes from the [HttpServer] to the [Dispatcher]. There the [Authenticator] says who
-/// asks and the [Router] what is asked; and what changes something goes through [ChangeRequests],
-/// the rest through [Bulkheads].
+/// A request goes from the [HttpServer] to the [Dispatcher]. There the
+/// [io.lumeo.http.Authenticator] says who asks and the [Router] what is asked; and what changes
+/// something goes through [ChangeRequests], the rest through [Bulkheads].
 public final class RestServer implements AutoCloseable {
 
   private final Events events;

@@ -2,7 +2,6 @@ package io.lumeo.http;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.Records;
-import io.lumeo.problem.ProblemSource;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -69,7 +68,8 @@ public final class Route {
   public interface Action {
     /// Answers a call. It may block, and runs concurrently with others.
     ///
-    /// @throws Exception becomes an [ErrorResponse], with the code of a [ProblemSource]
+    /// @throws Exception becomes an [ErrorResponse], with the code of a
+    ///   [io.lumeo.problem.ProblemSource]
     Answer answer(Call call) throws Exception;
   }
 

@@ -1,6 +1,5 @@
 package io.lumeo.nbd;
 
-import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.util.List;
 
