@@ -6,6 +6,7 @@ import io.lumeo.http.ProgressListener;
 import io.lumeo.http.Route;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.Callable;

@@ -1,5 +1,6 @@
 package io.lumeo.nbd;
 
+import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.util.List;
 

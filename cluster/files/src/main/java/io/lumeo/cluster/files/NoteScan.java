@@ -1,6 +1,7 @@
 package io.lumeo.cluster.files;
 
 import io.lumeo.cluster.files.LostSegments.Lost;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.files.Span;
 import java.io.IOException;

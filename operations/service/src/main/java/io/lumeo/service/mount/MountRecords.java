@@ -1,5 +1,6 @@
 package io.lumeo.service.mount;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.Records;
