@@ -166,8 +166,8 @@ class FirstUseOfACheckoutIT {
     }
     var tool = Tool.of(List.of(build)).with("PATH", withoutNpm.toString());
 
-    assertThat(tool.run("pages", "${product}").expectExit(1).stderr()).contains("npm is missing");
-    tool.run("pages", "true").expectSuccess();
+    assertThat(tool.run("check").expectExit(1).stderr()).contains("npm is missing");
+    tool.run("pages").expectSuccess();
 
     // npm is there for bin/lumeo, which makes up for it; this Maven does not, so it says it again.
     buildWithoutTraining();
