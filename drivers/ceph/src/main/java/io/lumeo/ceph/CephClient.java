@@ -38,8 +38,9 @@ record CephClient(Commands commands, CephSettings settings) {
 
   private static final Pattern NO_KEYRING = Pattern.compile("monclient: keyring not found");
 
+  /// Only for a single file: of a search path, Ceph reports the error of the last entry.
   private static final Pattern MISSING_KEYRING =
-      Pattern.compile("unable to find a keyring on (\\S+): \\(2\\)");
+      Pattern.compile("unable to find a keyring on ([^\\s,]+): \\(2\\)");
 
   /// The statuses of a program that SIGINT or SIGTERM has ended.
   private static final Set<Integer> INTERRUPTED = Set.of(130, 143);
