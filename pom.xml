@@ -813,5 +813,18 @@
         </plugins>
       </build>
     </profile>
+    <profile>
+      <!-- Nightly tests send gigabytes through TLS in their own JVM, and only the optimizing compiler uses the processor's AES. -->
+      <id>nightly</id>
+      <activation>
+        <property>
+          <name>nightly</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <tests.compiler/>
+      </properties>
+    </profile>
   </profiles>
 </project>
